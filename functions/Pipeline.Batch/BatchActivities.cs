@@ -41,9 +41,14 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     /// <summary>Shares the partitions that a stage reads out among its tasks.</summary>
     [Function(nameof(LayOutPartitions))]
     public Task<StageLayout> LayOutPartitions([ActivityTrigger] BatchTaskRef stage, CancellationToken cancellationToken) =>
-        GuardAsync(new JobRun(stage.JobId, stage.Run), plan => plan.AncestorsOf(stage.Stage),
-            async (plan, token) => new StageLayout(await runner.LayOutAsync(plan, stage, token)), stage.StageName,
+        GuardAsync(new JobRun(stage.JobId, stage.Run), plan => plan.AncestorsOf(stage.Stage).Concat(stage.IsRelay ? [stage.Stage] : []),
+            (plan, token) => runner.DecideAsync(plan, stage, token), stage.StageName,
             error => new StageLayout(0, error), cancellationToken);
+
+    /// <summary>Records that a scan has enough rows for its LIMIT, so that a task and all after it do not run.</summary>
+    [Function(nameof(StopScan))]
+    public async Task<StageLayout> StopScan([ActivityTrigger] BatchTaskRef task, CancellationToken cancellationToken) =>
+        await layouts.StopAsync(task, cancellationToken);
 
     /// <summary>Runs a task of a stage.</summary>
     [Function(nameof(RunStageTask))]
@@ -91,15 +96,16 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
                 t => work(plan, task with { SkipsLookup = attempts++ == 0 && IsRemote(task.JobId) }, t),
                 async t => await store.FindAsync(container, path, t) is not null, time, token);
             return report with { Warnings = warnings.All };
-        }, task.ToString(), error => new TaskReport(Error: error), cancellationToken, sharesLooks: IsRemote(task.JobId));
+        }, task.ToString(), error => new TaskReport(Error: error), cancellationToken, IsRemote(task.JobId), task.ReadsOutline);
 
     private bool IsRemote(string jobId) => store.LocalPath(JobFiles.Container, JobFiles.Spec(jobId)) is null;
 
     private async Task<T> GuardAsync<T>(
         JobRun run, Func<BatchPlan, IEnumerable<int>> laidOut, Func<BatchPlan, CancellationToken, Task<T>> work, string name,
-        Func<JobError, T> failed, CancellationToken cancellationToken, bool sharesLooks = false)
+        Func<JobError, T> failed, CancellationToken cancellationToken, bool sharesLooks = false, bool readsOutline = false)
     {
-        var plan = await plans.ReadAsync<BatchPlan>(run, cancellationToken);
+        var plan = await (readsOutline
+            ? new PlanOutline(plans).ReadAsync(run, cancellationToken) : plans.ReadAsync<BatchPlan>(run, cancellationToken));
         plan = await layouts.ApplyAsync(plan, run, laidOut(plan), cancellationToken);
         return await JobTask.GuardAsync(
             store, time, run.JobId, name, token => work(plan, token), JobFaults.Describe, failed, cancellationToken, sharesLooks);

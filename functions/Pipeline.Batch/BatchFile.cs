@@ -31,6 +31,11 @@ public sealed record BatchFile(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool HasParts { get; init; }
 
+    /// <summary>How many <see cref="FileSlices"/> it has, if it was planned without its footer; otherwise 0.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Slices { get; init; }
+
     /// <summary>See <see cref="ParquetSlice.Cacheable"/>. It is not stored.</summary>
     internal ObjectInfo? Cacheable { get; init; }
 }

@@ -15,7 +15,8 @@ internal static class BatchFiles
     public static string Shuffles(JobRun run) => $"{JobFiles.Work(run.JobId, run.Run)}shuffle/";
 
     /// <summary>The shuffle object of a task, in the container of jobs.</summary>
-    public static string Shuffle(BatchTaskRef task) => $"{Shuffles(new JobRun(task.JobId, task.Run))}{task.Stage}-{task.Index:D5}";
+    public static string Shuffle(BatchTaskRef task) =>
+        $"{Shuffles(task.JobRun)}{task.Stage}-{(task.IsRelay ? "relay-" : "")}{task.Index:D5}";
 
     /// <summary>Names the files that a task has written to a dataset, in the container of jobs.</summary>
     public static string Added(BatchTaskRef task) => $"{JobFiles.Work(task.JobId, task.Run)}{task.Stage}/{task.Index:D5}.json";

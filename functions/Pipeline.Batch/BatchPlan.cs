@@ -46,6 +46,9 @@ public sealed record BatchPlan(
     /// <summary>Whether its query uses neither the time nor a random number. That is not stored.</summary>
     internal bool IsDeterministic { get; init; }
 
+    /// <summary>If it reads only the first row groups of a table, how many rows make its result complete. That is not stored.</summary>
+    internal long? CompleteAt { get; init; }
+
     /// <summary>How many threads a task has.</summary>
     public int Threads { get; init; } = 1;
 
@@ -168,6 +171,7 @@ public sealed record BatchPlan(
     /// <summary>Where a task leaves what it makes.</summary>
     internal (string Container, string Path) OutputOf(BatchTaskRef task) => StageOf(task) switch
     {
+        _ when task.IsRelay => (JobFiles.Container, BatchFiles.Shuffle(task)),
         RewriteStage => (JobFiles.Container, BatchFiles.Rewritten(task.JobRun, task.Index)),
         WriteStage or SortRunsStage or CompactStage => (JobFiles.Container, BatchFiles.Added(task)),
         { Shape.Deals: true } => (JobFiles.Container, BatchFiles.Shuffle(task)),
@@ -182,6 +186,10 @@ public sealed record BatchPlan(
 
     /// <summary>Names a task of a stage.</summary>
     internal BatchTaskRef TaskOf(string jobId, string run, int stage, int index) => new(jobId, run, stage, 0, index, Stages[stage].Title);
+
+    /// <summary>Names a task of the second level of the shuffles that a task's stage reads.</summary>
+    internal BatchTaskRef RelayOf(BatchTaskRef reader, int index) =>
+        new(reader.JobId, reader.Run, reader.Stage, 0, index, BatchShapeStage.RelayName(Stages[reader.Stage].Title)) { IsRelay = true };
 
     /// <summary>The blocks among some inputs.</summary>
     internal IReadOnlyList<ScanBlock> BlocksOf(IReadOnlyList<string> inputs) =>

@@ -17,6 +17,12 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <summary>Counts the slots of a cluster, by which large inputs are split.</summary>
     internal ClusterSlots? Slots { get; init; }
 
+    /// <summary>The disk of an instance; null if it is not known.</summary>
+    internal TaskDisk? Disk { get; init; }
+
+    /// <inheritdoc cref="RelayLayout.MaxDirectPartitions"/>
+    internal int MaxDirectPartitions { get; set; } = RelayLayout.MaxDirectPartitions;
+
     /// <summary>The app's datasets.</summary>
     internal DatasetCatalog Datasets => datasets;
 
@@ -78,7 +84,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var tables = lowered.Tables;
         if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
-        var planner = job.SkipsPruning ? queries.WithoutPruning : queries;
+        var planner = QueryShortcuts.Of(job) is { } shortcuts ? queries.With(shortcuts) : queries;
+        if (job.SkipsPruning) planner = queries.WithoutPruning;
         var query = spec.Query.Length == 0 ? null : await QueryAsync(planner, lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column from one of the model's.
@@ -89,10 +96,16 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             throw new SpecException([.. faults.Select(spec.Place).Select(InStatement)]);
         var reads = tables.Select(table => table.Incremental).OfType<IncrementalRead>().ToList();
         var hasNothingNew = reads.Count > 0 && reads.TrueForAll(read => read.IsEmpty);
-        var plan = hasNothingNew ? EmptyPlan(spec, query!, score) : await PlanAsync(spec, tables, query!, score, cancellationToken);
+        long? completeAt = null;
+        if (query!.Limit is not null)
+            (query, completeAt) = await QueryShortcuts.ReadFirstAsync(query, tables, job.FirstRowGroups!.Value, cancellationToken);
+        var plan = hasNothingNew ? EmptyPlan(spec, query, score)
+            : await PlanAsync(spec, tables, query, score, cancellationToken, MaxDirectPartitions);
+        if (!job.IsOnlyDescribed && query.Limit is null && !tables.Any(table => table.IsLocal)) Disk?.EnsureFits(plan, query);
         return StatementStages.AddTo(plan, lowered) with
         {
-            Warnings = PseudonymGenerations.Warnings(plan, tables, query!.Reads),
+            CompleteAt = completeAt,
+            Warnings = PseudonymGenerations.Warnings(plan, tables, query.Reads),
             IsDeterministic = query.IsDeterministic,
             Checks = spec.Checks,
             Export = spec.Export,
@@ -123,12 +136,13 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
     /// <summary>The stages and files of a query that has been planned.</summary>
     internal static async Task<BatchPlan> PlanAsync(
-        BatchSpec spec, IReadOnlyList<OpenTable> tables, QueryPlan query, BatchScore? score, CancellationToken cancellationToken)
+        BatchSpec spec, IReadOnlyList<OpenTable> tables, QueryPlan query, BatchScore? score, CancellationToken cancellationToken,
+        int maxDirectPartitions = RelayLayout.MaxDirectPartitions)
     {
         var notes = new List<string>();
         var split = query.Split;
         var stages = split is null ? []
-            : await new StagePlanner(tables, Shares(spec, tables), split, query.Reads).PlanAsync(cancellationToken);
+            : await new StagePlanner(tables, Shares(spec, tables), split, query.Reads, maxDirectPartitions).PlanAsync(cancellationToken);
         if (split is null)
         {
             notes.Add($"The query runs as one task: {query.Reason}");
@@ -169,7 +183,11 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             notes.Add(tooLong);
         var statesAreResult = split is { PartialsAreResult: true } || stages is [.., SortStage];
         if (statesAreResult && spec.Output is { PartitionBy.Count: > 0 })
-            stages.Add(new WriteStage(TaskPacking.Partitions(stages.Sum(s => s.Tasks.Sum(t => t.Bytes)), Shares(spec, tables))));
+        {
+            var partitions = TaskPacking.Partitions(stages.Sum(s => s.Tasks.Sum(t => t.Bytes)), Shares(spec, tables));
+            stages.Add(new WriteStage(Math.Min(partitions, TaskPacking.MostPartitions)));
+        }
+
         return new BatchPlan(
             read,
             stages,
@@ -238,7 +256,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     // Splitting pays when there is something to share; otherwise its steps only cost time. Null: not worth it.
     private static string? Largest(BatchSpec spec, IReadOnlyList<OpenTable> tables)
     {
-        var (largest, bytes) = tables.Select(t => (t.Schema.Name, Bytes: t.Dataset.Files.Sum(f => f.Object.Length))).DefaultIfEmpty().MaxBy(t => t.Bytes);
+        var (largest, bytes) = tables.Select(t => (t.Schema.Name, t.Bytes)).DefaultIfEmpty().MaxBy(t => t.Bytes);
         return spec.Options.ShufflePartitions is not null || bytes > (spec.Options.TaskSize ?? (tables.Any(t => t.IsLocal) ? TaskPacking.LargestOnOneMachine : TaskPacking.SmallestShare)) ? largest : null;
     }
 
@@ -293,8 +311,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             files,
             dataset.Files.Count,
             table.RowGroups,
-            dataset.Files.Sum(f => f.Object.Length))
+            table.Bytes)
         {
+            Filter = read.Filter?.Statistics is not null && files.Any(file => file.Slices > 0) ? read.Filter : null,
             Defaults = table.Load?.Defaults,
         };
     }

@@ -45,6 +45,15 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
     /// <summary>A stage runs its tasks in fewer activities.</summary>
     public void Bundled(string stage, int saved) => _savedActivities[stage] = saved;
 
+    /// <summary>Tasks are added to the plan, between a stage and those that it reads.</summary>
+    public void Precede(string stage, string name, int tasks)
+    {
+        _progress = _progress with { Stages = _progress.Stages + 1, TasksTotal = _progress.TasksTotal + tasks };
+        if (_stages.FindIndex(s => s.Name == stage) is not (>= 0 and var at)) return;
+        _stages.Insert(at, new StageProgress(name, _stages[at].DependsOn, 0, tasks));
+        _stages[at + 1] = _stages[at + 1] with { DependsOn = [name] };
+    }
+
     /// <summary>A stage and a last task are added to the plan.</summary>
     public void Extend(string after, BatchShapeStage stage, string last)
     {

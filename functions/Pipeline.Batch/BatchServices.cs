@@ -23,6 +23,7 @@ public static class BatchServices
             provider.GetRequiredService<DatasetCatalog>(), provider.GetRequiredService<QueryPlanner>(),
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
+            Disk = TaskDisk.Of(provider.GetService<IConfiguration>()),
             Pivots = provider.GetRequiredService<PivotValues>(),
             Catalog = new Lazy<CatalogReader>(provider.GetRequiredService<CatalogReader>),
             Slots = provider.GetService<TaskPlacement>() is { } placement

@@ -24,6 +24,17 @@ public sealed record BatchShapeStage(string Name, int Tasks, bool Merges, bool R
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Probes { get; init; }
 
+    /// <inheritdoc cref="Sql.ScanBlock.EnoughRows"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal long? EnoughRows { get; init; }
+
+    /// <summary>Whether its tasks read the <see cref="PlanOutline"/>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool ReadsOutline { get; init; }
+
+    /// <summary>What people call the second level of the shuffles that a stage reads.</summary>
+    internal static string RelayName(string stage) => $"{stage} repartition";
+
     /// <summary>Whether enough tasks follow the probes to give each core a bundle.</summary>
     internal bool MayBundle => Probes > 0 && Tasks >= 2 * Probes;
 

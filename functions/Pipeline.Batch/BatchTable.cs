@@ -29,4 +29,8 @@ public sealed record BatchTable(
     /// <inheritdoc cref="FileLoad.Defaults"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyDictionary<string, string>? Defaults { get; init; }
+
+    /// <summary>Rules out row groups of its <see cref="FileSlices"/>; null if it has none of those, or no such filter.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ScanFilter? Filter { get; init; }
 }

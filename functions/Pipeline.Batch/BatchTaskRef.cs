@@ -23,6 +23,14 @@ public sealed record BatchTaskRef(string JobId, string Run, int Stage, int Level
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsProbe { get; init; }
 
+    /// <summary>Whether it is a task of its stage's <see cref="RelayLayout"/>; for a layout, whether those have ended.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsRelay { get; init; }
+
+    /// <inheritdoc cref="BatchShapeStage.ReadsOutline"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool ReadsOutline { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{StageName}/{Index}";
 }

@@ -6,8 +6,7 @@ namespace Pipeline.Batch;
 /// <summary>A table of a query while it is planned: the dataset behind it, and the footers of those of its files that matter.</summary>
 internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset, string name, string? metadata = null)
 {
-    private readonly Dictionary<string, ParquetFooter> _footers = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string? Partitions, string? Statistics), IReadOnlyList<(DatasetFile File, int Index)>> _kept = [];
+    private readonly Dictionary<(string? Partitions, string? Statistics, long? Rows, int? RowGroups), List<SelectedFile>> _selected = [];
 
     public DatasetSnapshot Dataset => dataset;
 
@@ -59,12 +58,20 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     /// <summary>Whether it lies on this machine.</summary>
     public bool IsLocal => dataset.Files is [var file, ..] && datasets.IsLocal(file);
 
+    /// <summary>The size of all of its files.</summary>
+    public long Bytes => dataset.Files.Sum(file => file.Object.Length);
+
+    /// <inheritdoc cref="RowGroupSelector.HasExactRows"/>
+    public bool HasExactRows => Selector.HasExactRows;
+
+    private RowGroupSelector Selector => field ??= new RowGroupSelector(datasets, dataset, Schema);
+
     /// <summary>The number of row groups. A file that the log ruled out is assumed to have row groups like the opened ones.</summary>
     public int RowGroups
     {
         get
         {
-            var size = _footers.Values.Where(f => f.RowGroups.Count > 1).Max(f => (double?)f.RowGroups[0].Rows) ?? double.MaxValue;
+            var size = Selector.Footers.Values.Where(f => f.RowGroups.Count > 1).Max(f => (double?)f.RowGroups[0].Rows) ?? double.MaxValue;
             return dataset.Files.Sum(f => Footer(f)?.RowGroups.Count ?? (int)Math.Max(1, Math.Ceiling((f.Rows ?? 0) / Math.Max(1, size))));
         }
     }
@@ -74,10 +81,11 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     public async Task<IReadOnlyList<BatchFile>> PruneAsync(TableRead read, CancellationToken cancellationToken)
     {
         // A plan in several tasks is made first, and then one in a single task, where that is faster.
-        var filter = (read.Filter?.Partitions, read.Filter?.Statistics);
-        if (!_kept.TryGetValue(filter, out var kept)) _kept[filter] = kept = await KeepAsync(read, cancellationToken);
+        var key = (read.Filter?.Partitions, read.Filter?.Statistics, read.MaxRows, read.MaxRowGroups);
+        if (!_selected.TryGetValue(key, out var files)) _selected[key] = files = await Selector.SelectAsync(read, cancellationToken);
         var stored = StoredNames(read.Columns);
-        return [.. kept.GroupBy(g => g.File).Select(g => WithOrigin(Slice(g.Key, [.. g.Select(x => x.Index)], stored)))];
+        var share = files.Exists(file => file.IsSliced) ? ShareOf(stored) : 0;
+        return [.. files.Select(file => WithOrigin(Describe(file, stored, share)))];
     }
 
     private static TableSchema WithMetadata(TableSchema schema, string? column) => column is null ? schema
@@ -101,38 +109,17 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
         return (read, TaskPacking.Pack(files, SizeOf(read.Columns), options.TaskSize, options.ParallelTasks, smallest));
     }
 
-    private async Task<IReadOnlyList<(DatasetFile File, int Index)>> KeepAsync(TableRead read, CancellationToken cancellationToken)
-    {
-        var partitions = await ScanPruner.KeepPartitionsAsync(read.Filter, Schema, [.. dataset.Files.Select(PartitionOf)], cancellationToken);
-        var files = dataset.Files.Where((_, i) => partitions[i]).ToList();
-        if (read.Filter?.Statistics is not null)
-        {
-            var columns = read.Filter.StatisticsColumns.Select(Stored).ToList();
-            var told = files.Select(f => f.Footer is null ? DeltaStatistics.Read(f.Statistics, columns) : null).ToList();
-            var kept = await ScanPruner.KeepRowGroupsAsync(read.Filter, [.. told.OfType<RowGroupStatistics>()], cancellationToken);
-            var next = 0;
-            files = [.. files.Where((_, i) => told[i] is null || kept[next++])];
-        }
-
-        var opened = await LoadAsync(files, cancellationToken);
-        var groups = opened.SelectMany(f => f.Footer.RowGroups.Select((g, i) => (File: f, Group: g, Index: i))).ToList();
-        var filtered = StoredNames(read.Filter?.StatisticsColumns.Select(c => c.Name) ?? []);
-        var statistics = groups.Select(g => Statistics(g.File, g.Group, filtered)).ToList();
-        var matches = await ScanPruner.KeepRowGroupsAsync(read.Filter, statistics, cancellationToken);
-        return [.. groups.Where((_, i) => matches[i]).Select(g => (g.File, g.Index))];
-    }
-
     /// <summary>Returns a function that gives the rows of a row group and the bytes of these columns in it.</summary>
     public Func<BatchFile, int, (long Rows, long Bytes)> SizeOf(IReadOnlyList<string> columns)
     {
         var stored = StoredNames(columns);
-        return (file, group) => Measure(_footers[file.Path], group, stored);
+        return (file, group) => file.Slices > 0 ? FileSlices.SizeOf(file) : Measure(Selector.Footers[file.Path], group, stored);
     }
 
-    /// <summary>The column chunks of a row group, by the table's column names.</summary>
+    /// <summary>The column chunks of a row group of a file that is not sliced, by the table's column names.</summary>
     public IEnumerable<(string Column, ParquetChunk Chunk)> Chunks(BatchFile file, int group)
     {
-        var footer = _footers[file.Path];
+        var footer = Selector.Footers[file.Path];
         return footer.Columns.Zip(footer.RowGroups[group].Chunks)
             .Where(c => ByStoredName.ContainsKey(c.First.Name))
             .Select(c => (ByStoredName[c.First.Name].Name, c.Second));
@@ -148,24 +135,14 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
             return [Schema.PartitionColumns[0]];
         // Any file will do where none was opened yet.
         var known = dataset.Files.Where(f => f.Footer is not null).ToList();
-        var smallest = (await LoadAsync(known.Count > 0 ? known : [.. dataset.Files.Take(1)], cancellationToken))
+        var smallest = (await Selector.LoadAsync(known.Count > 0 ? known : [.. dataset.Files.Take(1)], cancellationToken))
             .SelectMany(f => f.Footer.RowGroups.SelectMany(g => f.Footer.Columns.Zip(g.Chunks)))
             .GroupBy(c => c.First.Name, StringComparer.OrdinalIgnoreCase)
             .MinBy(chunks => chunks.Sum(c => c.Second.CompressedBytes))?.Key;
         return [Schema.Columns.FirstOrDefault(c => Same(c.StoredName, smallest))?.Name ?? Schema.Columns[0].Name];
     }
 
-    private async Task<IReadOnlyList<DatasetFile>> LoadAsync(IReadOnlyList<SnapshotFile> files, CancellationToken cancellationToken)
-    {
-        var opened = await datasets.LoadAsync(files, cancellationToken);
-        foreach (var file in opened) _footers[file.Object.Path] = file.Footer;
-        return opened;
-    }
-
-    private ParquetFooter? Footer(SnapshotFile file) => file.Footer ?? _footers.GetValueOrDefault(file.Object.Path);
-
-    private Dictionary<string, string?> PartitionOf(SnapshotFile file) =>
-        Schema.PartitionColumns.Zip(file.Partition).ToDictionary(p => p.First, p => p.Second, StringComparer.OrdinalIgnoreCase);
+    private ParquetFooter? Footer(SnapshotFile file) => file.Footer ?? Selector.Footers.GetValueOrDefault(file.Object.Path);
 
     private Dictionary<string, ColumnSchema> ByName => field ??= Index(c => c.Name);
 
@@ -174,28 +151,27 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     private Dictionary<string, ColumnSchema> Index(Func<ColumnSchema, string> key) =>
         Schema.Columns.DistinctBy(key, StringComparer.OrdinalIgnoreCase).ToDictionary(key, StringComparer.OrdinalIgnoreCase);
 
-    private ColumnSchema Stored(ColumnSchema column) => ByName.GetValueOrDefault(column.Name, column);
-
     private HashSet<string> StoredNames(IEnumerable<string> columns) =>
         columns.Where(ByName.ContainsKey).Select(name => ByName[name].StoredName).ToHashSet(StringComparer.OrdinalIgnoreCase);
 
-    // By the table's names. A file that has the column in another type orders its values in another way.
-    private RowGroupStatistics Statistics(DatasetFile file, ParquetRowGroup group, HashSet<string> stored) => new(
-        group.Rows,
-        file.Footer.Columns.Zip(group.Chunks)
-            .Where(c => stored.Contains(c.First.Name))
-            .Select(c => (Column: ByStoredName[c.First.Name], c.First.Type, c.Second.Statistics))
-            .Where(c => c.Column.Type == c.Type || c.Column.Type != "VARCHAR")
-            .ToDictionary(
-                c => c.Column.Name,
-                c => new ColumnStatistics(c.Statistics.Min, c.Statistics.Max, c.Statistics.NullCount),
-                StringComparer.OrdinalIgnoreCase));
-
-    private BatchFile Slice(DatasetFile file, IReadOnlyList<int> groups, HashSet<string> stored)
+    // The part of the opened files that some columns take.
+    private double ShareOf(HashSet<string> stored)
     {
-        var sizes = groups.Select(g => Measure(file.Footer, g, stored)).ToList();
+        var opened = dataset.Files.Where(file => Selector.Footers.ContainsKey(file.Object.Path)).ToList();
+        var footers = opened.Select(file => Selector.Footers[file.Object.Path]);
+        var bytes = footers.Sum(footer => Enumerable.Range(0, footer.RowGroups.Count).Sum(group => Measure(footer, group, stored).Bytes));
+        return (double)bytes / opened.Sum(file => file.Object.Length);
+    }
+
+    private BatchFile Describe(SelectedFile selected, HashSet<string> stored, double share)
+    {
+        var (file, groups, isSliced) = selected;
+        List<(long Rows, long Bytes)> sizes = isSliced
+            ? [(Math.Max(1, file.Rows!.Value), (long)(share * file.Object.Length))]
+            : [.. groups.Select(group => Measure(Selector.Footers[file.Object.Path], group, stored))];
         return new BatchFile(file.Object.Path, file.Object.ETag, groups, sizes.Sum(s => s.Rows), sizes.Sum(s => s.Bytes), file.Partition)
         {
+            Slices = isSliced ? groups.Count : 0,
             Deletes = file.Deletes,
             // No erasure would evict the files of a connection or of a plain folder.
             Cacheable = dataset.TableId is not null && !ConnectedName.Is(file.Object.Path) ? file.Object : null,

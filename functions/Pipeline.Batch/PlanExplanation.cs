@@ -74,6 +74,8 @@ internal static class PlanExplanation
                 .. Describe(plan, stage),
                 .. stage.Shuffle is { Table.Title: var key, Partitions: var dealt }
                     ? [$"hash-partitions its output on {key} into {dealt} partitions"] : Array.Empty<string>(),
+                .. stage.HasTwoLevels ? ["first repartitions its input, in as many tasks again"] : Array.Empty<string>(),
+                .. stage.Shape.EnoughRows is not null ? ["stops when its first tasks have enough rows"] : Array.Empty<string>(),
                 .. stage.MayStay ? ["switches to a broadcast join at run time if the other inputs are small"] : Array.Empty<string>(),
                 .. stage.Pieces > 0 ? [$"range-partitions its output into {stage.Pieces} blocks"] : Array.Empty<string>(),
                 .. plan.MakesResult(stage) ? Scores(plan) : [],

@@ -25,7 +25,8 @@ internal static class PseudonymGenerations
         var strings = table.Schema.Columns.Where(column => column.Type == "VARCHAR").Select(column => column.Name)
             .Intersect(read.Columns, StringComparer.OrdinalIgnoreCase).ToHashSet();
         if (strings.Count == 0) yield break;
-        foreach (var (name, chunk) in files.SelectMany(file => file.RowGroups.SelectMany(group => table.Chunks(file, group))))
+        var opened = files.Where(file => file.Slices == 0);
+        foreach (var (name, chunk) in opened.SelectMany(file => file.RowGroups.SelectMany(group => table.Chunks(file, group))))
         {
             if (!strings.Contains(name)) continue;
             if (GenerationOf(chunk.Statistics.Min) is { } first) yield return new Column(table.Dataset.Name, name, first);

@@ -34,22 +34,46 @@ internal sealed class StageGraphOrchestrator(
     {
         foreach (var input in inputs) await input;
         var first = new BatchTaskRef(run.JobId, run.Run, index, 0, 0, stage.Name);
-        if (Failure is null && stage.Reduces && await LayOutAsync(first) is { } laidOut)
+        if (Failure is null && stage.Reduces && await LayOutAsync(first, stage) is { } laidOut)
             progress.LaidOut(stage, stage = stage.With(laidOut));
-        foreach (var (level, tasks) in stage.Levels().Index().TakeWhile(_ => Failure is null))
+        for (var level = 0; level < stage.Levels().Count && Failure is null; level++)
         {
             var name = level == 0 ? stage.Name : $"{stage.Name} merge {level}";
             progress.Enter(name);
-            var all = new BatchChunk(first with { Level = level, StageName = name }, tasks, shape.ParallelTasks, shape.Races);
-            if (level == 0 && stage.MayBundle) await RunInBundlesAsync(all, stage.Probes, Done);
-            else await RunLevelAsync(all, Done);
-
-            void Done(TaskReport report)
-            {
-                if (report.Error is { } error) Failure ??= (name, error);
-                progress.Done(name, report, stage.Deals);
-            }
+            var all = ChunkOf(first with { Level = level, StageName = name }, stage, stage.Levels()[level]);
+            var done = Reporter(name, stage.Deals);
+            if (level == 0 && stage.EnoughRows is { } enough)
+                progress.LaidOut(stage, stage = stage.With(await RunUntilAsync(all, enough, done)));
+            else if (level == 0 && stage.MayBundle)
+                await RunInBundlesAsync(all, stage.Probes, done);
+            else
+                await RunLevelAsync(all, done);
         }
+    }
+
+    private BatchChunk ChunkOf(BatchTaskRef first, BatchShapeStage stage, int tasks) =>
+        new(first with { ReadsOutline = stage.ReadsOutline }, tasks, shape.ParallelTasks, shape.Races);
+
+    private Action<TaskReport> Reporter(string name, bool isShuffle) => report =>
+    {
+        if (report.Error is { } error) Failure ??= (name, error);
+        progress.Done(name, report, isShuffle);
+    };
+
+    // Each wave has as many tasks as all before it, so a scan reads at most about twice what its LIMIT needs. Returns how many have run.
+    private async Task<int> RunUntilAsync(BatchChunk all, long enough, Action<TaskReport> done)
+    {
+        var (tasks, rows) = (0, 0L);
+        do
+        {
+            var wave = all with { First = all.First with { Index = tasks }, Count = Math.Clamp(tasks, 1, all.Count - tasks) };
+            rows += (await RunLevelAsync(wave, done, $"w{tasks}")).Rows;
+            tasks += wave.Count;
+        }
+        while (Failure is null && rows < enough && tasks < all.Count);
+
+        if (Failure is null && tasks < all.Count) await DecideAsync(nameof(BatchActivities.StopScan), all.First with { Index = tasks });
+        return tasks;
     }
 
     // All probes report the same number of bundles, so the others start as soon as one has ended.
@@ -65,25 +89,36 @@ internal sealed class StageGraphOrchestrator(
         await Task.WhenAll(running);
     }
 
-    private async Task<int?> LayOutAsync(BatchTaskRef stage)
+    private async Task<int?> LayOutAsync(BatchTaskRef first, BatchShapeStage stage)
+    {
+        var layout = await DecideAsync(nameof(BatchActivities.LayOutPartitions), first);
+        if (layout is not { Relays: > 0 }) return layout?.Tasks;
+        var relay = first with { IsRelay = true, StageName = BatchShapeStage.RelayName(stage.Name) };
+        progress.Precede(stage.Name, relay.StageName, layout.Relays);
+        progress.Enter(relay.StageName);
+        await RunLevelAsync(ChunkOf(relay, stage, layout.Relays), Reporter(relay.StageName, isShuffle: true), "r");
+        return Failure is null ? (await DecideAsync(nameof(BatchActivities.LayOutPartitions), relay))?.Tasks : null;
+    }
+
+    private async Task<StageLayout?> DecideAsync(string activity, BatchTaskRef stage)
     {
         StageLayout layout;
         try
         {
-            layout = await context.CallActivityAsync<StageLayout>(nameof(BatchActivities.LayOutPartitions), stage,
-                JobOrchestration.Retries);
+            layout = await context.CallActivityAsync<StageLayout>(activity, stage, JobOrchestration.Retries);
         }
         catch (TaskFailedException e)
         {
             layout = new StageLayout(0, JobOrchestration.ErrorOf(e, stage.StageName));
         }
 
-        if (layout.Error is null) return layout.Tasks;
+        if (layout.Error is null) return layout;
         Failure ??= (stage.StageName, layout.Error);
         return null;
     }
 
-    private Task<TaskReport> RunLevelAsync(BatchChunk all, Action<TaskReport> done)
+    // The suffix tells apart the sub-orchestrations of several calls for one level.
+    private Task<TaskReport> RunLevelAsync(BatchChunk all, Action<TaskReport> done, string suffix = "")
     {
         const int Width = BatchOrchestrator.MaxFanOut;
         var (first, tasks, parallel, _) = all;
@@ -101,7 +136,7 @@ internal sealed class StageGraphOrchestrator(
                 Share = shared.Share,
                 FirstWindow = i < atOnce ? shared.FirstWindow / atOnce : 0,
             };
-            var name = $"{first.Run}-{first.Stage}-{first.Level}-{i}{JobRecovery.ChunkSuffix(run.Restarts)}";
+            var name = $"{first.Run}-{first.Stage}-{first.Level}{suffix}-{i}{JobRecovery.ChunkSuffix(run.Restarts)}";
             return InSlotsAsync(chunk.Parallel, () => RunChunkAsync(chunk, OrchestrationId.Of(context.InstanceId, name)), done);
         });
     }

@@ -43,7 +43,8 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
 
     private static TableSize Measure(OpenTable table, IReadOnlyList<string> columns, IReadOnlyList<BatchTask> tasks)
     {
-        var all = tasks.SelectMany(task => task.Files).SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group)))
+        var files = tasks.SelectMany(task => task.Files).ToList();
+        var all = files.Where(file => file.Slices == 0).SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group)))
             .ToList();
         var sample = all.Count <= SampledGroups ? all
             : [.. Enumerable.Range(0, SampledGroups).Select(i => all[(int)((long)i * (all.Count - 1) / (SampledGroups - 1))])];
@@ -55,7 +56,7 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
             .Where(column => column.Groups.Count > 0 && !column.Groups.Contains(null))
             .Select(column => (column.Name, column.Type, Groups: column.Groups.ConvertAll(group => group!.Value))).ToList();
         var partitions = table.Schema.PartitionColumns.Select((name, i) =>
-            (Name: name, Values: all.Select(group => group.File.Partition[i]).Distinct().Count())).ToList();
+            (Name: name, Values: files.Select(file => file.Partition[i]).Distinct().Count())).ToList();
         var rows = table.SizeOf([]);
         var bytes = columns.ToDictionary(name => name, name => chunks[name].Sum(c => c.CompressedBytes), StringComparer.OrdinalIgnoreCase);
         return new TableSize(tasks.Sum(task => task.Bytes), tasks.Count, bytes, sample.Sum(g => rows(g.File, g.Group).Rows))

@@ -23,13 +23,17 @@ internal static class TaskPacking
     // What is worth a task on a core that would otherwise be idle.
     private const long SmallestForIdleCore = 512 * 1024;
 
-    /// <summary>The most partitions that rows are dealt into.</summary>
+    /// <summary>The most partitions that one task writes.</summary>
     public const int MostPartitions = 1_000;
 
     /// <summary>How many partitions rows are dealt into: fewer than a scan has tasks, as every task has a piece of each.</summary>
     /// <param name="bytes">How many bytes the rows take.</param>
     /// <param name="options">Those of the job.</param>
-    public static int Partitions(long bytes, BatchOptions options) => options.ShufflePartitions ?? (int)Math.Clamp(bytes / (options.TaskSize ?? Math.Clamp(bytes / options.ParallelTasks, SmallestPartition, LargestShare)) + 1, 1, MostPartitions);
+    public static int Partitions(long bytes, BatchOptions options)
+    {
+        var size = options.TaskSize ?? Math.Clamp(bytes / options.ParallelTasks, SmallestPartition, LargestShare);
+        return options.ShufflePartitions ?? (int)Math.Clamp((bytes / size) + 1, 1, MostPartitions * MostPartitions);
+    }
 
     /// <summary>Packs row groups into tasks; a row group is never cut.</summary>
     /// <param name="files">The files, with the row groups that are read.</param>
@@ -55,6 +59,20 @@ internal static class TaskPacking
         IReadOnlyList<BatchFile> files, Func<BatchFile, int, (long Rows, long Bytes)> rowGroup, long tasks) =>
         Cut(files, rowGroup, taskSize: null, tasks);
 
+    /// <summary>Cuts the first task into one row group, the next three, twelve and so on, for a scan that may stop early.</summary>
+    public static IReadOnlyList<BatchTask> StartSmall(
+        IReadOnlyList<BatchTask> tasks, Func<BatchFile, int, (long Rows, long Bytes)> rowGroup)
+    {
+        if (tasks.Count == 0) return tasks;
+        var groups = tasks[0].Files
+            .SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group, Size: rowGroup(file, group))))
+            .Select(one => one.File with { RowGroups = [one.Group], Rows = one.Size.Rows, Bytes = one.Size.Bytes }).ToList();
+        var first = new List<BatchTask>();
+        for (var (start, end) = (0, 1); start < groups.Count; (start, end) = (end, 4 * end))
+            first.AddRange(PackEvenly(groups[start..Math.Min(end, groups.Count)], (file, _) => (file.Rows, file.Bytes), tasks: 1));
+        return [.. first, .. tasks.Skip(1)];
+    }
+
     /// <summary>Rounds a number of tasks up to a multiple of the cores, as far as their bytes are worth it.</summary>
     public static int FillWaves(int tasks, long bytes, int cores) =>
         (int)Math.Clamp(bytes / SmallestForIdleCore, tasks, Divide(tasks, cores) * cores);
@@ -73,6 +91,7 @@ internal static class TaskPacking
         var tasks = new List<BatchTask>();
         var share = new List<BatchFile>();
         var (shareBytes, before, number) = (0L, 0L, 0L);
+        var (groups, groupRows, groupBytes) = (new List<int>(), 0L, 0L);
         foreach (var file in files)
         {
             foreach (var group in file.RowGroups)
@@ -81,21 +100,29 @@ internal static class TaskPacking
                 // A row group belongs to the even share that has its middle.
                 var next = taskSize is { } limit ? number + (shareBytes + bytes > limit ? 1 : 0) : Math.Min(shares - 1, (before + ((bytes - 1) / 2)) * shares / total);
                 if (next > number)
+                {
+                    Add(file);
                     Close();
-                (number, before) = (next, before + bytes);
-                Add(file, group, rows, bytes);
+                }
+
+                (number, before, shareBytes) = (next, before + bytes, shareBytes + bytes);
+                groups.Add(group);
+                (groupRows, groupBytes) = (groupRows + rows, groupBytes + bytes);
             }
+
+            Add(file);
         }
         Close();
         return tasks;
 
-        void Add(BatchFile file, int group, long rows, long bytes)
+        // Adds those row groups of a file that have come since the last call.
+        void Add(BatchFile file)
         {
-            shareBytes += bytes;
-            if (share.Count > 0 && share[^1] is { } last && last.Path == file.Path)
-                share[^1] = last with { RowGroups = [.. last.RowGroups, group], Rows = last.Rows + rows, Bytes = last.Bytes + bytes };
-            else
-                share.Add(file with { RowGroups = [group], Rows = rows, Bytes = bytes });
+            if (groups.Count == 0) return;
+            if (share is not [.., var last] || last.Path != file.Path) share.Add(last = file with { RowGroups = [], Rows = 0, Bytes = 0 });
+            List<int> all = [.. last.RowGroups, .. groups];
+            share[^1] = last with { RowGroups = all, Rows = last.Rows + groupRows, Bytes = last.Bytes + groupBytes };
+            (groups, groupRows, groupBytes) = ([], 0, 0);
         }
 
         void Close()

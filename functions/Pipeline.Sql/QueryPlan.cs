@@ -16,6 +16,12 @@ public sealed record QueryPlan(
     /// <summary>Whether it uses neither the time nor a random number.</summary>
     internal bool IsDeterministic { get; init; }
 
+    /// <summary>Whether its rows are exactly those of the partitions that pass the filter of its one table.</summary>
+    internal bool SelectsPartitions { get; init; }
+
+    /// <summary>For a planner with <see cref="Shortcuts"/>, the LIMIT at which one task can stop; null for none.</summary>
+    internal ResultLimit? Limit { get; init; }
+
     /// <summary>Where one task of a split query gets all rows of an input.</summary>
     internal IReadOnlyList<Bottleneck> Bottlenecks { get; init; } = [];
 }

@@ -30,6 +30,11 @@ public sealed class QueryPlanner
 
     private bool SkipsPruning { get; init; }
 
+    private Shortcuts? Shortcuts { get; init; }
+
+    /// <summary>The planner for a query that one task answers at once if it can.</summary>
+    internal QueryPlanner With(Shortcuts shortcuts) => new(_time) { Shortcuts = shortcuts, IsStrict = IsStrict, Logger = Logger };
+
     /// <summary>Whether a bug of the planner fails the query, instead of running it as one task. Tests and their child processes
     /// inherit the variable.</summary>
     internal bool IsStrict { get; init; } = Environment.GetEnvironmentVariable("PIPELINE_STRICT_PLANNER") == "true";
@@ -154,21 +159,24 @@ public sealed class QueryPlanner
 
         var functions = new FunctionRewriter(binder, tables, _time);
         var volatility = await functions.RewriteAsync(query, cancellationToken);
-        var reason = volatility
+        var reason = functions.WhyOneTask
             ?? (large is null ? TooSmall
                 : measure is null && !Reads(query, large) ? $"the query does not read {large.Name}" : null);
         var plan = new QueryPlan(sql, result, reads, null, reason) { IsDeterministic = volatility is null && !functions.UsesTime };
         if (SkipsPruning) return plan;
         var hasConditions = query.Everything().Any(node => node["where_clause"] is not null || node["condition"] is not null);
-        if (reason is not null && !hasConditions) return plan;
+        if (reason is not null && !hasConditions && large is null && Shortcuts is null) return plan;
         try
         {
             var logical = new LogicalPlan(new ExpressionCompiler(binder, cancellationToken), read, query);
-            plan = plan with { Reads = reads.ConvertAll(table => table with { Filter = logical.FilterOf(table.Table) }) };
+            var selectsPartitions = volatility is null && logical.SelectsPartitions;
+            plan = plan with { Reads = reads.ConvertAll(logical.Narrow), SelectsPartitions = selectsPartitions };
+            if (Shortcuts is not null && functions.WhyOneTask is null && TakeShortcut(plan, logical, Shortcuts) is { } quick) return quick;
             if (reason is not null) return plan;
             var sizes = measure is null ? TableSizes.Unmeasured(large!.Name) : await measure(plan.Reads);
             if (!reads.Exists(table => sizes.IsSplit(table.Table))) return plan with { Reason = TooSmall };
-            return plan with { Split = logical.Split(sizes, [.. result.Select(column => column.Type)]), Bottlenecks = logical.Bottlenecks };
+            var split = logical.Split(sizes, [.. result.Select(column => column.Type)], isRandom: volatility is not null);
+            return plan with { Split = split, Bottlenecks = logical.Bottlenecks };
         }
         catch (CannotSplitException e)
         {
@@ -199,6 +207,12 @@ public sealed class QueryPlanner
         {
             return new ViewAnalysis(sql, null, e is CannotSplitException ? e.Message : Report(e));
         }
+    }
+
+    private static QueryPlan? TakeShortcut(QueryPlan plan, LogicalPlan logical, Shortcuts shortcuts)
+    {
+        if (logical.OverLog(shortcuts.ReadLog) is { } sql) return plan with { Sql = sql, Reads = [], Reason = "the log has its answer" };
+        return logical.Limit is { } limit ? plan with { Limit = limit, Reason = "it stops at its LIMIT" } : null;
     }
 
     private static bool IsBug(Exception e) => e is SqlException or SqlExecutionException or InvalidOperationException or ArgumentException

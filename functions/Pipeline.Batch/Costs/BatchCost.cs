@@ -28,7 +28,8 @@ internal static class BatchCost
         var levels = plan.Stages.SelectMany(s => s.Levels()).ToList();
         var layouts = plan.Stages.Count(s => s.Shape.Reduces);
         // Plan, layouts, tasks and final task, each with a turn of its orchestration.
-        var activities = levels.Sum(l => (long)l) + layouts + 2;
+        var relays = plan.Stages.Where(s => s.HasTwoLevels).Sum(s => 1L + s.TaskCount);
+        var activities = levels.Sum(l => (long)l) + relays + layouts + 2;
         var bytes = BytesRead(plan) + plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes);
         var seconds = Math.Max(activities * ShortestSeconds, bytes / BytesPerSecond);
         var gigabyteSeconds = seconds * InstanceGigabytes;
@@ -57,6 +58,13 @@ internal static class BatchCost
                 // Whether its table is dealt out follows from the indexes of the others.
                 reads += 1 + plan.OthersOf(index).Sum(s => (long)plan.Stages[s.Stage].TaskCount);
                 writes++;
+            }
+            else if (stage.HasTwoLevels)
+            {
+                // Each level's layout reads every index, and each segment is read with its index. There is a relay for each task.
+                var writers = plan.ShufflesFor(index).Sum(s => (long)plan.Stages[s.Stage].TaskCount) + stage.TaskCount;
+                reads += writers * (1 + (2L * stage.Partitions));
+                writes += 2 + (stage.TaskCount * (1 + ((plan.Options.TaskSize ?? TaskPacking.LargestShare) / BytesPerWrite)));
             }
             else if (stage.Shape.Reduces)
             {
@@ -101,14 +109,15 @@ internal static class BatchCost
     private static long BytesRead(BatchPlan plan)
     {
         var own = plan.Stages.Select(s => s.Tasks.Sum(t => t.Bytes) + (s.TaskCount * plan.FilesOf(s.Inputs).Sum(f => f.Bytes))).ToList();
-        var read = new List<long>();
+        var (read, relayed) = (new List<long>(), 0L);
         foreach (var (index, stage) in plan.Stages.Index())
         {
             var shuffled = stage is SortStage ? read[^1] : plan.ShufflesFor(index).Sum(s => read[s.Stage]);
             read.Add(own[index] + Math.Min(shuffled, own.Sum()));
+            if (stage.HasTwoLevels) relayed += Math.Min(shuffled, own.Sum());
         }
 
-        return read.Sum();
+        return read.Sum() + relayed;
     }
 
     // Each file is looked up or has its footer read, and is then read in ranges.

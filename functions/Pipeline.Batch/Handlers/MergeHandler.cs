@@ -19,6 +19,13 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
 
     public override DataUse UseOf(BatchSpec spec, DataUse use) => ReadingTarget(spec, use);
 
+    public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
+    {
+        // The general form comes first, because it checks the statement.
+        var changes = await base.PlanAsync(lowering, job, ct);
+        return await PartitionDelete.TryLowerAsync(lowering, job, _merge, ct) ?? changes;
+    }
+
     protected override BatchOutputSpec OutputOf(string dataset) =>
         new(dataset, [], BatchOutputSpec.DefaultCompression, BatchOutputSpec.Change);
 

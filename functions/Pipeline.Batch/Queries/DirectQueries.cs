@@ -9,6 +9,9 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
 {
     // What one task reads within a second or two. A request may take minutes, but who waits for it wants progress by then.
     private const long MostBytes = 64 << 20;
+
+    // A query that has too few rows for its LIMIT runs again over so many times the row groups.
+    private const int Widening = 4;
     private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(20);
 
     /// <summary>The memory that all running queries share.</summary>
@@ -31,7 +34,8 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         if (!read.Handler.IsQuery) throw new SpecException("/query", "Only a SELECT can be described.");
         // As one task, which takes the least planning.
         spec.Keep(read with { Options = read.Options with { TaskSize = long.MaxValue / 4, ShufflePartitions = null } });
-        return [.. (await planner.CheckAsync(spec, cancellationToken)).Written().Select(c => new ResultColumn(c.Name, c.Type))];
+        var job = await planner.LowerAsync(spec, cancellationToken) with { IsOnlyDescribed = true };
+        return [.. (await planner.PlanAsync(job, null, cancellationToken)).Written().Select(c => new ResultColumn(c.Name, c.Type))];
     }
 
     /// <summary>Opens a query's tables and inlines its views, once for a spec; null if it is a statement.</summary>
@@ -51,8 +55,19 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     internal async Task<QueryAnswer?> TryAnswerAsync(JobSpec spec, AnswerForm form, CancellationToken cancellationToken)
     {
         if (await LowerAsync(spec, cancellationToken) is not { } job) return null;
-        var plan = await planner.PlanAsync(job with { SkipsPruning = job.IsSmallAndLocal(MostBytes) }, null, cancellationToken);
-        spec.Keep(plan);
+        job = job with { SkipsPruning = job.IsSmallAndLocal(MostBytes) };
+        for (var rowGroups = 1; ; rowGroups *= Widening)
+        {
+            var plan = await planner.PlanAsync(job with { FirstRowGroups = rowGroups }, null, cancellationToken);
+            spec.Keep(plan);
+            var answer = await TryRunAsync(plan, form, cancellationToken);
+            if (answer is null || !(answer.RowCount < plan.CompleteAt)) return answer;
+            if (answer is StreamedAnswer incomplete) await incomplete.Content.DisposeAsync();
+        }
+    }
+
+    private async Task<QueryAnswer?> TryRunAsync(BatchPlan plan, AnswerForm form, CancellationToken cancellationToken)
+    {
         if (plan.Stages.Count > 0 || plan.Target is not ResultTarget || plan.Score is not null) return null;
         var bytes = plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes);
         if (bytes > MostBytes) return null;

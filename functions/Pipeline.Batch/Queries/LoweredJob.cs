@@ -15,20 +15,25 @@ internal sealed record LoweredJob(LoweredQuery Query, IReadOnlyList<OpenTable> O
     /// <summary>Whether DuckDB alone skips the files and row groups that its conditions rule out.</summary>
     public bool SkipsPruning { get; init; }
 
+    /// <summary>For a direct query, how many row groups it reads if it has a LIMIT at which it can stop; null for a job.</summary>
+    public int? FirstRowGroups { get; init; }
+
+    /// <summary>Whether it is planned only for the columns of its result.</summary>
+    public bool IsOnlyDescribed { get; init; }
+
     /// <summary>Whether it only returns rows, of the latest versions of the app's own Delta tables.</summary>
     public bool ReadsOnlyCurrentTables => IsPlainQuery && Query.Tables.All(table => table is { Dataset.Version: not null, IsPast: false });
 
-    private bool IsPlainQuery => Faults.Count == 0
+    /// <summary>Whether it only returns rows, and reads no connection.</summary>
+    public bool IsPlainQuery => Faults.Count == 0
         && Query.Spec is { Output: null, Sink: null, Score: null, Checks: null, IsIncremental: false }
         && !Query.Spec.Tables.Any(table => ConnectedName.Is(table.Value.Name));
 
     /// <summary>Whether its files are so few and so near that pruning them would take longer than giving all to DuckDB.</summary>
     public bool IsSmallAndLocal(long maxBytes) => IsPlainQuery && Query.Spec.Options.ShufflePartitions is null
         && Query.Tables.Sum(table => table.Dataset.Files.Count) <= MaxUnprunedFiles
-        && Query.Tables.Sum(BytesOf) <= maxBytes
-        && Query.Tables.All(table => table.IsLocal && (BytesOf(table) <= TinyBytes || !UsesConvertedColumn(table)));
-
-    private static long BytesOf(OpenTable table) => table.Dataset.Files.Sum(file => file.Object.Length);
+        && Query.Tables.Sum(table => table.Bytes) <= maxBytes
+        && Query.Tables.All(table => table.IsLocal && (table.Bytes <= TinyBytes || !UsesConvertedColumn(table)));
 
     // These are read through an expression, which hides their statistics from DuckDB.
     private bool UsesConvertedColumn(OpenTable table) =>

@@ -8,7 +8,7 @@ namespace Pipeline.Batch;
 /// <summary>Reads the values of a PIVOT that lists none. They decide its columns, so this happens while the job is planned.</summary>
 internal sealed class PivotValues(BatchInputs inputs, IDataPolicy policy, TimeProvider time)
 {
-    // Columns with few values take about a byte a row, and the PIVOT itself gathers all rows in one task.
+    // One task reads them. Columns with few values take about a byte a row.
     private const long MaxBytes = 256 << 20;
 
     private const string Advice = "List the values: PIVOT … ON column IN (…).";

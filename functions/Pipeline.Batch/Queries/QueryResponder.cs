@@ -28,12 +28,10 @@ internal sealed class QueryResponder(DirectQueries queries, Func<string, Task<Jo
         }
 
         if (LogCount.Rewrite(job) is { } counted)
-        {
-            await EnsureReadableAsync(job, ct);
             spec.Keep(counted);
-        }
 
         if (await queries.TryAnswerAsync(spec, form, ct) is not { } answer) return null;
+        if (spec.Find<BatchPlan>() is { } plan && !plan.FilesOf(plan.FinalInputs).Any()) await EnsureReadableAsync(job, ct);
         answer = answer with { Warnings = warnings.All };
         if (KeyToStore is { } key) queries.Cache!.Add(key, form, answer);
         return answer;

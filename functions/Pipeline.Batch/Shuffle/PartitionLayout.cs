@@ -2,6 +2,11 @@ using Pipeline.Sql;
 
 namespace Pipeline.Batch;
 
+/// <summary>The sizes of a shuffle's partitions.</summary>
+/// <param name="Table">Its rows.</param>
+/// <param name="BytesOf">Gives the bytes that each writer of a partition has written to it.</param>
+internal sealed record ShuffleSizes(ShuffledTable Table, Func<int, List<long>> BytesOf);
+
 /// <summary>Shares partitions out among tasks by the sizes that they came to: small ones are put together, and one that is much larger than an even
 /// share is split, where the query allows it.</summary>
 internal static class PartitionLayout
@@ -20,11 +25,17 @@ internal static class PartitionLayout
     /// <param name="options">Those of the job.</param>
     /// <param name="cores">How many cores the tasks should keep busy.</param>
     public static IReadOnlyList<IReadOnlyList<PartitionShare>> Deal(
-        IReadOnlyList<(ShuffledTable Table, IReadOnlyList<long[]> Bytes)> tables, int partitions, BatchOptions options, int cores = 1)
+        IReadOnlyList<(ShuffledTable Table, IReadOnlyList<long[]> Bytes)> tables, int partitions, BatchOptions options, int cores = 1) =>
+        Deal([.. tables.Select(own => new ShuffleSizes(own.Table, p => [.. own.Bytes.Select(task => task[p])]))],
+            partitions, options, cores);
+
+    /// <summary>The same for shuffles of which not every task writes every partition.</summary>
+    public static IReadOnlyList<IReadOnlyList<PartitionShare>> Deal(
+        List<ShuffleSizes> tables, int partitions, BatchOptions options, int cores)
     {
         if (options.ShufflePartitions is not null) // Whoever asks for a number means it.
             return [.. Enumerable.Range(0, partitions).Select(p => (IReadOnlyList<PartitionShare>)[new PartitionShare(p)])];
-        var total = tables.Sum(t => t.Bytes.Sum(b => b.Sum()));
+        var total = Enumerable.Range(0, partitions).Sum(p => tables.Sum(table => table.BytesOf(p).Sum()));
         var even = Math.Max(1, total / Math.Min(TaskPacking.Partitions(total, options), partitions));
         var shares = Enumerable.Range(0, partitions).SelectMany(p => Split(tables, p, even)).Where(s => s.Bytes > 0).OrderByDescending(s => s.Bytes).ToList();
         var wanted = TaskPacking.FillWaves((int)((shares.Sum(s => s.Bytes) + even - 1) / even), total, cores);
@@ -48,14 +59,14 @@ internal static class PartitionLayout
     public static int Collectors(long bytes, long segments, IReadOnlyList<BatchTask> tasks) =>
         (bytes * tasks.Count) + (segments * BytesOfSegment) > tasks.Sum(t => t.Bytes) ? 0 : (int)Math.Clamp(segments / SegmentsOfTask, 1, MostCollectors);
 
-    private static IEnumerable<(PartitionShare Share, long Bytes)> Split(IReadOnlyList<(ShuffledTable Table, IReadOnlyList<long[]> Bytes)> tables, int partition, long even)
+    private static IEnumerable<(PartitionShare Share, long Bytes)> Split(List<ShuffleSizes> tables, int partition, long even)
     {
-        var bytes = tables.Sum(t => t.Bytes.Sum(b => b[partition]));
-        var largest = tables.Where(t => t.Table.Sliceable.Count > 0).DefaultIfEmpty().MaxBy(t => t.Bytes?.Sum(b => b[partition]));
-        var parts = largest.Bytes?.Select(b => b[partition]).ToList() ?? [];
+        var bytes = tables.Sum(t => t.BytesOf(partition).Sum());
+        var largest = tables.Where(t => t.Table.Sliceable.Count > 0).MaxBy(t => t.BytesOf(partition).Sum());
+        var parts = largest?.BytesOf(partition) ?? [];
         if (bytes <= Skewed * even || parts.Sum() <= bytes / 2)
             return [(new PartitionShare(partition), bytes)];
-        var name = largest.Table.Sliceable[0];
+        var name = largest!.Table.Sliceable[0];
         var others = bytes - parts.Sum();
         var slices = new List<(PartitionShare, long)>();
         var (first, size) = (0, 0L);

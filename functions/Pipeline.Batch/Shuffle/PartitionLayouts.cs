@@ -6,65 +6,84 @@ namespace Pipeline.Batch;
 /// <summary>Decides what the tasks of a stage read of the partitions, once these are there, and tells it to all who ask later.</summary>
 public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted, JobPlans plans)
 {
-    private const int ParallelReads = 8;
+    private const int ParallelReads = 32;
+
+    /// <summary>Has the splits of a large job.</summary>
+    internal PlanOutline Outline => new(plans);
 
     /// <summary>Lays out the partitions of a stage. Done twice, it gives the same.</summary>
-    /// <returns>How many tasks share them out.</returns>
     /// <exception cref="LostShuffleException">What a task has dealt out is missing or damaged.</exception>
-    internal async Task<int> MakeAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
+    internal async Task<StageLayout> MakeAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken ct) => plan.Graph[stage.Stage] switch
     {
-        var run = new JobRun(stage.JobId, stage.Run);
-        if (plan.Graph[stage.Stage] is SortStage)
-        {
-            var ranges = SortRange.Cut(await sorted.ReadAsync(plan, stage, cancellationToken), plan.Stages[stage.Stage].Partitions, plan.Options);
-            return (await plans.WriteAsync(run, ranges, cancellationToken, Name(stage.Stage))).Count;
-        }
+        SortStage sort => await StoreAsync(
+            stage, SortRange.Cut(await sorted.ReadAsync(plan, stage, ct), sort.Partitions, plan.Options), Name(stage.Stage), ct),
+        { MayStay: true } scan => await ChooseBroadcastAsync(plan, stage, scan, ct),
+        ReduceStage reduce when stage.IsRelay => await ShareSecondLevelAsync(plan, stage, reduce, ct),
+        ReduceStage when plan.ReadsInPlace(stage.Stage) => await StoreAsync<IReadOnlyList<PartitionShare>>(
+            stage, [.. plan.Stages[stage.Stage - 1].Tasks.Select(_ => Array.Empty<PartitionShare>())], Name(stage.Stage), ct),
+        ReduceStage reduce => await ShareAsync(plan, stage, reduce, ct),
+        var other => new StageLayout(other.TaskCount),
+    };
 
-        if (plan.Stages[stage.Stage] is { MayStay: true, Tasks: var tasks })
-        {
-            var others = (await ReadAsync(plan, stage, plan.OthersOf(stage.Stage), cancellationToken)).SelectMany(o => o.Tasks).SelectMany(s => s).ToList();
-            var bytes = others.Sum(segment => segment.Length + (TableSizes.HashedRowBytes * segment.Rows));
-            var wanted = new StageLayout(PartitionLayout.Collectors(bytes, others.Count, tasks));
-            var collectors = (await plans.WriteAsync(run, wanted, cancellationToken, Name(stage.Stage))).Tasks;
-            return collectors > 0 ? collectors : tasks.Count;
-        }
+    /// <summary>Stores that only the tasks of a scan before one have run.</summary>
+    internal Task<StageLayout> StopAsync(BatchTaskRef task, CancellationToken ct) =>
+        plans.WriteAsync(task.JobRun, new StageLayout(task.Index), ct, StoppedName(task.Stage));
 
-        if (plan.Graph[stage.Stage] is not ReduceStage { Partitions: var partitions }) return plan.Stages[stage.Stage].TaskCount;
-        var layout = plan.ReadsInPlace(stage.Stage)
-            ? [.. plan.Stages[stage.Stage - 1].Tasks.Select(_ => Array.Empty<PartitionShare>())]
-            : PartitionLayout.Deal(
-                [.. (await ReadAsync(plan, stage, plan.ShufflesFor(stage.Stage), cancellationToken))
-                    .Select(t => (t.Table, Measure(t.Tasks, partitions)))],
-                partitions, plan.Options, Math.Max(1, plan.Cores));
-        return (await plans.WriteAsync(run, layout, cancellationToken, Name(stage.Stage))).Count;
+    private async Task<StageLayout> StoreAsync<T>(BatchTaskRef stage, IReadOnlyList<T> tasks, string name, CancellationToken ct) =>
+        new((await plans.WriteAsync(stage.JobRun, tasks, ct, name)).Count);
+
+    private async Task<StageLayout> ChooseBroadcastAsync(BatchPlan plan, BatchTaskRef stage, Stage scan, CancellationToken ct)
+    {
+        var others = await ReadAsync(
+            [.. plan.OthersOf(stage.Stage).SelectMany(other => WritersOf(plan, stage, other.Stage))],
+            index => (Bytes: index.Sum(segment => segment.Length + (TableSizes.HashedRowBytes * segment.Rows)), index.Count), ct);
+        var wanted = PartitionLayout.Collectors(others.Sum(task => task.Bytes), others.Sum(task => (long)task.Count), scan.Tasks);
+        var collectors = await plans.WriteAsync(stage.JobRun, new StageLayout(wanted), ct, Name(stage.Stage));
+        return collectors.Tasks > 0 ? collectors : new StageLayout(scan.Tasks.Count);
     }
 
-    // What each task has dealt out of some tables.
-    private async Task<IReadOnlyList<(ShuffledTable Table, IReadOnlyList<ShuffleSegment>[] Tasks)>> ReadAsync(
-        BatchPlan plan, BatchTaskRef stage, IEnumerable<(int Stage, ShuffledTable Table)> dealt, CancellationToken cancellationToken)
+    private async Task<StageLayout> ShareAsync(BatchPlan plan, BatchTaskRef stage, ReduceStage reduce, CancellationToken ct)
     {
-        var tables = new List<(ShuffledTable, IReadOnlyList<ShuffleSegment>[])>();
-        foreach (var (from, table) in dealt)
-        {
-            var tasks = new IReadOnlyList<ShuffleSegment>[plan.Stages[from].TaskCount];
-            await Parallel.ForAsync(0, tasks.Length, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = cancellationToken }, async (i, token) =>
-                tasks[i] = await shuffles.ReadIndexAsync(plan.TaskOf(stage.JobId, stage.Run, from, i), token));
-            tables.Add((table, tasks));
-        }
-
-        return tables;
+        var inputs = new List<(int Stage, ShuffledTable Table, IReadOnlyList<long[]> Bytes)>();
+        foreach (var (from, table) in plan.ShufflesFor(stage.Stage))
+            inputs.Add((from, table, await ReadAsync(WritersOf(plan, stage, from), index => Measure(index, reduce.Partitions, 1), ct)));
+        if (RelayLayout.Of(reduce, inputs.ConvertAll(input => (input.Stage, input.Bytes)), plan.Options) is { } relays)
+            return new StageLayout(0) { Relays = (await plans.WriteAsync(stage.JobRun, relays, ct, RelaysName(stage.Stage))).Tasks.Count };
+        var shares = PartitionLayout.Deal(
+            inputs.ConvertAll(input => (input.Table, input.Bytes)), reduce.Partitions, plan.Options, Math.Max(1, plan.Cores));
+        return await StoreAsync(stage, shares, Name(stage.Stage), ct);
     }
 
-    // The bytes in each partition, by task.
-    private static List<long[]> Measure(IReadOnlyList<ShuffleSegment>[] tasks, int partitions)
+    // These shares have a name of their own, so that an earlier version cannot take them for those of the first level.
+    private async Task<StageLayout> ShareSecondLevelAsync(BatchPlan plan, BatchTaskRef stage, ReduceStage reduce, CancellationToken ct)
     {
-        var bytes = tasks.Select(_ => new long[partitions]).ToList();
-        foreach (var (i, segments) in tasks.Index())
-        {
-            foreach (var segment in segments)
-                bytes[i][segment.Number] += segment.Length;
-        }
+        var (relays, first) = (reduce.Relays!, reduce.Partitions);
+        var bytes = await ReadAsync(
+            [.. relays.Tasks.Select((_, i) => plan.RelayOf(stage, i))], index => Measure(index, relays.Partitions, first), ct);
+        List<ShuffleSizes> sizes = [.. plan.ShufflesFor(stage.Stage).Select(input => new ShuffleSizes(
+            input.Table, partition => [.. relays.TasksOf(input.Stage, partition % first).Select(task => bytes[task][partition / first])]))];
+        var shares = PartitionLayout.Deal(sizes, relays.Partitions, plan.Options, Math.Max(1, plan.Cores));
+        return await StoreAsync(stage, shares, RelayedName(stage.Stage), ct);
+    }
 
+    private static List<BatchTaskRef> WritersOf(BatchPlan plan, BatchTaskRef reader, int stage) =>
+        [.. Enumerable.Range(0, plan.Stages[stage].TaskCount).Select(i => plan.TaskOf(reader.JobId, reader.Run, stage, i))];
+
+    // Keeps only a summary of each task's index: all of them may not fit in memory.
+    private async Task<T[]> ReadAsync<T>(List<BatchTaskRef> tasks, Func<IReadOnlyList<ShuffleSegment>, T> summarize, CancellationToken ct)
+    {
+        var summaries = new T[tasks.Count];
+        await Parallel.ForAsync(
+            0, tasks.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct },
+            async (i, token) => summaries[i] = summarize(await shuffles.ReadIndexAsync(tasks[i], token)));
+        return summaries;
+    }
+
+    // The bytes in each partition of a task that writes every nth one.
+    private static long[] Measure(IReadOnlyList<ShuffleSegment> index, int partitions, int step)
+    {
+        var bytes = new long[partitions / step];
+        foreach (var segment in index) bytes[segment.Number / step] += segment.Length;
         return bytes;
     }
 
@@ -100,8 +119,15 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
             laidOut ??= [.. plan.Stages];
             laidOut[index] = stage.MayStay ? stage with { Collectors = (await LoadAsync<StageLayout>(Name(index))).Tasks }
                 : stage is SortStage ? stage with { Ranges = await LoadAsync<IReadOnlyList<SortRange>>(Name(index)) }
-                : stage is ReduceStage ? stage with { Shares = await LoadAsync<IReadOnlyList<IReadOnlyList<PartitionShare>>>(Name(index)) }
+                : stage is ReduceStage ? await WithSharesAsync(stage, run, index, cancellationToken)
                 : stage;
+        }
+
+        foreach (var index in begun.Where(index => plan.Graph[index] is ScanStage { Block.EnoughRows: not null }))
+        {
+            if (await plans.FindAsync<StageLayout>(run, StoppedName(index), cancellationToken) is not { } stopped) continue;
+            laidOut ??= [.. plan.Stages];
+            laidOut[index] = Pruned(laidOut[index], [.. laidOut[index].Tasks.Take(stopped.Tasks)]);
         }
 
         if (laidOut is not null) plan = plan with { Stages = laidOut };
@@ -116,10 +142,26 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         Task<T> LoadAsync<T>(string name) where T : class => plans.ReadAsync<T>(run, cancellationToken, name);
     }
 
+    // While the tasks of a second level run, there are no shares yet.
+    private async Task<BatchStage> WithSharesAsync(BatchStage stage, JobRun run, int index, CancellationToken ct) =>
+        await plans.FindAsync<IReadOnlyList<IReadOnlyList<PartitionShare>>>(run, Name(index), ct) is { } shares
+            ? stage with { Shares = shares }
+            : stage with
+            {
+                Relays = await plans.ReadAsync<RelayLayout>(run, ct, RelaysName(index)),
+                Shares = await plans.FindAsync<IReadOnlyList<IReadOnlyList<PartitionShare>>>(run, RelayedName(index), ct),
+            };
+
     private static BatchStage Pruned(BatchStage stage, IReadOnlyList<BatchTask> tasks) =>
-        stage with { Unpruned = stage.Tasks.Count, Tasks = tasks };
+        stage with { Unpruned = stage.Unpruned ?? stage.Tasks.Count, Tasks = tasks };
 
     private static string PrunedName(int stage) => $"tasks-{SqlText.Number(stage)}";
+
+    private static string StoppedName(int stage) => $"stopped-{SqlText.Number(stage)}";
+
+    private static string RelaysName(int stage) => $"relays-{SqlText.Number(stage)}";
+
+    private static string RelayedName(int stage) => $"relayed-{SqlText.Number(stage)}";
 
     private static string Name(int stage) => $"layout-{SqlText.Number(stage)}";
 }

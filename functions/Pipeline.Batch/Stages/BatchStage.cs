@@ -69,11 +69,18 @@ public record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Derived, I
     [JsonIgnore]
     public int TaskCount => Typed.LaidOutTasks;
 
-    /// <summary>How many tasks it had before runtime filters pruned them; null if they have not.</summary>
+    /// <summary>How many tasks it had before runtime filters or a LIMIT left some out; null if none has.</summary>
     internal int? Unpruned { get; init; }
 
     /// <summary>How many splits its tasks stand for; null unless it has <see cref="StageBundles"/>.</summary>
     internal int? Unbundled { get; init; }
+
+    /// <summary>Whether its <see cref="Partitions"/> are those of the first level of a shuffle that is expected to need two.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool HasTwoLevels { get; init; }
+
+    /// <summary>The second level of its shuffles; null if they have none, and before that is known.</summary>
+    internal RelayLayout? Relays { get; init; }
 
     /// <summary>Names its type; null in released plans.</summary>
     [JsonInclude]
@@ -96,6 +103,7 @@ public record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Derived, I
     public BatchShapeStage Shape => new(Title, Typed.PlannedTasks, Merges, Typed.NeedsLayout, Deals: Shuffle is not null || Pieces > 0)
     {
         FanIn = FanIn,
+        EnoughRows = (Typed as ScanStage)?.Block.EnoughRows,
     };
 }
 

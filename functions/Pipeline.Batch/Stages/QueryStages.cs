@@ -19,6 +19,9 @@ internal abstract record QueryStage : Stage
     /// <summary>The tables and stages that each task reads whole.</summary>
     public abstract IReadOnlyList<string> Broadcast { get; }
 
+    /// <inheritdoc cref="ScanBlock.IsRandom"/>
+    public bool IsRandom => Scan?.IsRandom ?? Derived!.IsRandom;
+
     /// <summary>For people, a line each.</summary>
     public abstract IReadOnlyList<string> Description { get; }
 
@@ -104,7 +107,9 @@ internal sealed record ReduceStage : BlockStage
     {
     }
 
-    public override int LaidOutTasks => Shares?.Count ?? Partitions;
+    public override int PlannedTasks => HasTwoLevels ? Partitions * Partitions : Partitions;
+
+    public override int LaidOutTasks => Shares?.Count ?? PlannedTasks;
 
     public override bool NeedsLayout => true;
 }

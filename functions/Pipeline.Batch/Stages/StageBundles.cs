@@ -28,7 +28,7 @@ internal sealed record StageBundles(IReadOnlyList<BatchTask> Bundles)
         if (plan.Cores == 0 || plan.Options.ShufflePartitions is not null || plan.MakesResult(plan.Graph[index])) return 0;
         return plan.Graph[index] switch
         {
-            ScanStage { Pieces: 0 } => plan.Cores,
+            ScanStage { Pieces: 0, Block.EnoughRows: null } => plan.Cores,
             ReduceStage { Pieces: 0 } when plan.Graph[index - 1].MayStay => plan.Cores,
             _ => 0,
         };

@@ -3,7 +3,8 @@ using Pipeline.Sql;
 namespace Pipeline.Batch;
 
 /// <summary>Gives the stages of a split query their tasks and partitions, and puts each after those that it reads.</summary>
-internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions options, SplitQuery split, IReadOnlyList<TableRead> reads)
+internal sealed class StagePlanner(
+    IReadOnlyList<OpenTable> tables, BatchOptions options, SplitQuery split, IReadOnlyList<TableRead> reads, int maxDirectPartitions)
 {
     // With more of them, ranges of the result are more even, and tasks read more files.
     private const int PiecesOfRange = 4;
@@ -51,6 +52,8 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         var isShuffled = _shuffles.Contains(block.Name);
         var smallest = Math.Max(isShuffled ? TaskPacking.SmallestDealt : TaskPacking.SmallestShare, 2 * whole);
         var (large, tasks) = await Table(block.Large).PackAsync(block.Large, options, smallest, cancellationToken);
+        if (block.EnoughRows is not null && large.MaxRows is null)
+            tasks = TaskPacking.StartSmall(tasks, Table(large).SizeOf(large.Columns));
         var fanIn = options.ShufflePartitions is { } merges
             ? Math.Clamp((tasks.Count + merges - 1) / merges, 2, BatchShapeStage.UsualFanIn) : BatchShapeStage.UsualFanIn;
         var title = Title(isShuffled && block.Kind == ScanBlockKind.Rows ? "shuffle" : "scan");
@@ -69,7 +72,8 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
     }
 
     private bool CanStay(ShuffledTable table, ScanBlock reader) => table.Sliceable.Count > 0 && _shuffles[table.Read.Table].Count() == 1
-        && split.Blocks.FirstOrDefault(block => block.Name == table.Read.Table) is { Shuffled: [], Kind: ScanBlockKind.Rows } scan
+        && split.Blocks.FirstOrDefault(block => block.Name == table.Read.Table)
+            is { Shuffled: [], Kind: ScanBlockKind.Rows, IsRandom: false } scan
         && !reader.Inputs.Contains(scan.Large.Table, StringComparer.OrdinalIgnoreCase);
 
     // Shuffles that one stage reads need the same number of partitions, and a shuffle may have several readers.
@@ -79,22 +83,25 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         foreach (var reader in split.Blocks.Where(block => block.Shuffled.Count > 0))
         {
             var writers = reader.Shuffled.Select(table => table.Read.Table).ToHashSet();
-            var wanted = options.ShufflePartitions ?? Math.Clamp(
+            var wanted = options.ShufflePartitions ?? Math.Max(
                 _stages.Where(stage => writers.Contains(stage.Name)).Sum(stage => stage.Tasks.Count) / WritersPerPartition,
-                PartitionsFor(reader.Shuffled.Sum(BytesOf)), TaskPacking.MostPartitions);
+                PartitionsFor(reader.Shuffled.Sum(BytesOf)));
             var related = groups.FindAll(group => group.Stages.Overlaps(writers));
             groups.RemoveAll(related.Contains);
             groups.Add(([.. writers, .. related.SelectMany(group => group.Stages)],
                 related.Select(g => g.Partitions).Append(wanted).Max()));
         }
 
-        int PartitionsOf(string writer) => groups.Find(group => group.Stages.Contains(writer)).Partitions;
+        int WantedBy(string writer) => groups.Find(group => group.Stages.Contains(writer)).Partitions;
+        bool HasTwoLevels(string writer) => options.ShufflePartitions is null && WantedBy(writer) > maxDirectPartitions;
+        int PartitionsOf(string writer) => HasTwoLevels(writer) ? RelayLayout.FirstLevelOf(WantedBy(writer)) : WantedBy(writer);
         foreach (var (index, stage) in _stages.Index().ToList())
         {
             _stages[index] = stage with
             {
                 Shuffle = _shuffles[stage.Name].Select(read => new TableShuffle(read.Table, PartitionsOf(stage.Name))).FirstOrDefault(),
                 Partitions = stage is ReduceStage reduce ? PartitionsOf(reduce.Block.Shuffled[0].Read.Table) : 0,
+                HasTwoLevels = stage is ReduceStage { Block.Shuffled: [var input, ..] } && HasTwoLevels(input.Read.Table),
             };
         }
     }
@@ -102,7 +109,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
     private int PartitionsFor(long bytes)
     {
         var cores = tables.Any(table => table.IsLocal) ? options.ParallelTasks : 1;
-        return Math.Min(TaskPacking.FillWaves(TaskPacking.Partitions(bytes, options), bytes, cores), TaskPacking.MostPartitions);
+        return TaskPacking.FillWaves(TaskPacking.Partitions(bytes, options), bytes, cores);
     }
 
     // Estimates compound their errors; few stages emit more than they read.
@@ -123,7 +130,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
     {
         var bytes = _stages.Sum(stage => stage.Tasks.Sum(task => task.Bytes));
         if (options.ShufflePartitions is null && bytes <= TableMeter.OneTaskBytes(options)) return;
-        var ranges = TaskPacking.Partitions(bytes, options);
+        var ranges = Math.Min(TaskPacking.Partitions(bytes, options), TaskPacking.MostPartitions);
         _stages[^1] = _stages[^1] with { Pieces = Math.Min(PiecesOfRange * ranges, MaxPieces) };
         _stages.Add(new SortStage(Title("sort"), ranges));
     }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -23,6 +24,10 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
 
     /// <summary>For a statement about a schema, what is done.</summary>
     public SchemaCommand? Schema { get; init; }
+
+    /// <summary>For a DELETE of whole partitions, what is done.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PartitionDelete? Partitions { get; init; }
 
     /// <summary>The views that a CASCADE drops first, in their order; null for none.</summary>
     public IReadOnlyList<DroppedRelation>? Cascaded { get; init; }

@@ -67,6 +67,7 @@ internal abstract class JobTarget
 
     private static JobTarget OfStatement(PlannedStatement statement, BatchOutputSpec? output) => output switch
     {
+        not null when statement.Partitions is { } delete => new PartitionDeleteTarget(output, delete),
         { Mode: BatchOutputSpec.Change } => new ChangeTarget(output),
         not null => OutputTarget.Of(output, statement),
         _ when statement.Refresh is { } refresh => new CurrentViewTarget(refresh),

@@ -108,6 +108,24 @@ internal sealed class ChangeTarget(BatchOutputSpec output) : TableTarget(output,
     }
 }
 
+/// <summary>The table that a DELETE removes whole files from.</summary>
+internal sealed class PartitionDeleteTarget(BatchOutputSpec output, PartitionDelete delete) : TableTarget(output, keepsCommit: true)
+{
+    public override IReadOnlyList<ColumnSchema> SummaryColumns => StatementResult.Columns;
+
+    public override bool NeedsRows => false;
+
+    public override IReadOnlyList<string> Description =>
+        [$"removes {SqlText.Number(delete.Changes.Removed.Count)} files from the log of dataset {Output.Dataset}"];
+
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var result = await publisher.Changes.CommitAsync(plan with { OutputRead = delete.Read }, run, delete.Changes, null, ct);
+        if (delete.Changes.ChangesFiles()) await SuccessMarkers.WriteAsync(publisher.Store, Output.Dataset, ct);
+        return result.ToSql();
+    }
+}
+
 /// <summary>The table whose files an OPTIMIZE replaces.</summary>
 internal sealed class OptimizeTarget(string dataset) : JobTarget
 {

@@ -28,8 +28,8 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     /// <summary>Adds a task's share of a table's files.</summary>
     public Task AddShareAsync(TaskInput input, BatchPlan plan, TableRead read, BatchTask share, TaskPart part, CancellationToken cancellationToken) =>
         AddTableAsync(
-            input, plan.Tables.First(t => t.Name == read.Table) with { Read = read.Columns }, share.Files, part, cancellationToken,
-            isUnfiltered: read.Filter?.Statistics is null);
+            input, plan.Tables.First(t => t.Name == read.Table) with { Read = read.Columns, Filter = read.Filter }, share.Files, part,
+            cancellationToken, isUnfiltered: read.Filter?.Statistics is null);
 
     /// <summary>Adds the small tables that a task puts together: what some of the tasks before it have dealt out of each.</summary>
     /// <exception cref="LostShuffleException">What a task has dealt out is missing or damaged.</exception>
@@ -40,9 +40,21 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         {
             var dealers = plan.Stages[stage].TaskCount;
             var (first, end) = (dealers * task.Index / of, dealers * (task.Index + 1) / of);
-            await AddSegmentsAsync(input, table, [.. Enumerable.Range(first, end - first).Select(i => plan.TaskOf(task.JobId, task.Run, stage, i))], (_, _, _) => true, null, cancellationToken);
+            await AddSegmentsAsync(
+                input, table, Writers(plan, task, stage, first, end - first), (_, _, _) => true, null, cancellationToken);
         }
     }
+
+    /// <summary>Adds what a task of the second level of a shuffle reads.</summary>
+    /// <exception cref="LostShuffleException">The output of a writer is missing or damaged.</exception>
+    internal Task AddRelayedAsync(
+        TaskInput input, BatchPlan plan, BatchTaskRef task, RelayTask relay, ShuffledTable table, CancellationToken ct) =>
+        AddSegmentsAsync(
+            input, table, Writers(plan, task, relay.Stage, relay.First, relay.Count), (segment, _, _) => segment.Number == relay.Partition,
+            null, ct);
+
+    private static List<BatchTaskRef> Writers(BatchPlan plan, BatchTaskRef reader, int stage, int first, int count) =>
+        [.. Enumerable.Range(first, count).Select(i => plan.TaskOf(reader.JobId, reader.Run, stage, i))];
 
     // The task's share of the table that was not dealt out, and all of the others.
     private async Task AddInPlaceAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, TaskPart part, CancellationToken cancellationToken)
@@ -62,7 +74,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             await AddTableAsync(input, source, split.Files, part, cancellationToken);
         }
 
-        var collectors = Enumerable.Range(0, plan.Stages[from].TaskCount).Select(i => plan.TaskOf(task.JobId, task.Run, from, i)).ToList();
+        var collectors = Writers(plan, task, from, 0, plan.Stages[from].TaskCount);
         foreach (var (number, (_, other)) in plan.OthersOf(from).Index())
             await AddSegmentsAsync(input, other, collectors, (segment, _, _) => segment.Number == number, null, cancellationToken);
     }
@@ -70,13 +82,20 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     // The task's partitions of every table that was dealt out for its stage.
     private async Task AddPartitionAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, TaskPart part, CancellationToken cancellationToken)
     {
-        var shares = plan.Stages[task.Stage].Shares![task.Index];
+        var reader = plan.Stages[task.Stage];
+        var shares = reader.Shares![task.Index].ToLookup(share => share.Partition);
         foreach (var (stage, table) in plan.ShufflesFor(task.Stage))
         {
+            // Each writer has the number by which shares name it: its place among those that write a partition.
+            List<(int Index, BatchTaskRef Item)> writers = reader.Relays is { } relays
+                ? [.. shares.Select(share => share.Key % reader.Partitions).Distinct()
+                    .SelectMany(partition => relays.TasksOf(stage, partition).Select(i => plan.RelayOf(task, i)).Index())]
+                : [.. Writers(plan, task, stage, 0, plan.Stages[stage].TaskCount).Index()];
             await AddSegmentsAsync(
-                input, table, [.. Enumerable.Range(0, plan.Stages[stage].TaskCount).Select(i => plan.TaskOf(task.JobId, task.Run, stage, i))],
-                (segment, name, dealer) => shares.Any(s => s.Partition == segment.Number && s.Has(name, dealer)),
-                part.Of == 1 ? null : table.PartOf(plan.Stages[task.Stage].Partitions, part.Number, part.Of), cancellationToken);
+                input, table, writers.ConvertAll(writer => writer.Item),
+                (segment, name, i) => shares[segment.Number].Any(share => share.Has(name, writers[i].Index)),
+                part.Of == 1 ? null : table.PartOf(reader.Relays?.Partitions ?? reader.Partitions, part.Number, part.Of),
+                cancellationToken);
         }
     }
 
@@ -202,6 +221,28 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         return found;
     }
 
+    /// <summary>Files of a table with the row groups that its filter leaves of their <see cref="FileSlices"/>.</summary>
+    /// <exception cref="ConditionFailedException">One was replaced; the message names it.</exception>
+    internal async Task<IReadOnlyList<BatchFile>> ResolveAsync(BatchTable table, IReadOnlyList<BatchFile> files, CancellationToken ct)
+    {
+        if (files.All(file => file.Slices == 0)) return files;
+        var resolved = files.ToArray();
+        await ParallelAsync(files.Count, async i =>
+        {
+            var slice = new ParquetSlice(DatasetFolders.Container, files[i].Path, files[i].ETag, [], []) { Cacheable = files[i].Cacheable };
+            if (files[i].Slices > 0)
+                resolved[i] = await FileSlices.ResolveAsync(files[i], await fetcher.ReadFooterAsync(slice, ct), table, ct);
+        }, ct);
+        return [.. resolved.Where(file => file.RowGroups.Count > 0)];
+    }
+
+    /// <summary>The same for some splits of a scan.</summary>
+    internal Task<IReadOnlyList<BatchFile>> ResolveAsync(
+        BatchPlan plan, TableRead read, IEnumerable<BatchTask> splits, CancellationToken ct) =>
+        ResolveAsync(
+            plan.Tables.First(table => table.Name == read.Table) with { Read = read.Columns, Filter = read.Filter },
+            [.. splits.SelectMany(split => split.Files)], ct);
+
     /// <summary>How many rows a Parquet file of a result or a state holds.</summary>
     public async Task<long> CountRowsAsync(ObjectInfo file, CancellationToken cancellationToken) => (await footers.ReadAsync(file, cancellationToken)).Rows;
 
@@ -219,6 +260,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     {
         var read = table.Columns.IntersectBy(table.Read, c => c.Name, StringComparer.OrdinalIgnoreCase).ToList();
         var stored = read.Where(c => !table.PartitionColumns.Contains(c.Name, StringComparer.OrdinalIgnoreCase)).Select(c => c.StoredName).ToList();
+        files = await ResolveAsync(table, files, cancellationToken);
         var local = new ParquetFile[files.Count];
         await ParallelAsync(files.Count, async i =>
         {

@@ -33,14 +33,18 @@ public sealed class BatchTaskRunner
 
     /// <summary>Decides what the tasks of a stage read.</summary>
     /// <returns>How many these are.</returns>
-    public async Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
+    public async Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken) =>
+        (await DecideAsync(plan, stage, cancellationToken)).Tasks;
+
+    /// <summary>The same, which may find that its shuffles need a second level first.</summary>
+    internal async Task<StageLayout> DecideAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
     {
         switch (plan.StageOf(stage))
         {
             case RewriteStage:
-                return await _publisher.Changes.LayOutAsync(plan, stage.JobRun, cancellationToken);
+                return new StageLayout(await _publisher.Changes.LayOutAsync(plan, stage.JobRun, cancellationToken));
             case SortRunsStage or CompactStage:
-                return await _publisher.Optimizer.LayOutAsync(plan, stage, cancellationToken);
+                return new StageLayout(await _publisher.Optimizer.LayOutAsync(plan, stage, cancellationToken));
             case ScanStage { Block.RuntimeFilters.Count: > 0 }:
                 var tasks = await _pruner.PruneAsync(plan, stage, cancellationToken);
                 plan = await _layouts.KeepAsync(plan, stage, tasks, cancellationToken);
@@ -52,12 +56,14 @@ public sealed class BatchTaskRunner
 
     /// <summary>Runs a task of a stage.</summary>
     public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>
-        _publisher.Datasets.Footers.Chunks.YieldToAsync(() => RunByStageAsync(plan, task, cancellationToken));
+        _publisher.Datasets.Footers.Chunks.YieldToAsync(async () =>
+            await RunByStageAsync(await _layouts.Outline.WithSplitAsync(plan, task, cancellationToken), task, cancellationToken));
 
     private Task<TaskReport> RunByStageAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) => WithLostAsync(
         plan,
         () => plan.StageOf(task) switch
         {
+            ReduceStage stage when task.IsRelay => _queries.RelayAsync(plan, task, stage, cancellationToken),
             { Collectors: > 0 } => _queries.CollectAsync(plan, task, cancellationToken),
             BlockStage stage => RunBlockAsync(plan, task, stage, cancellationToken),
             DeriveStage stage => _queries.DeriveAsync(plan, task, stage, cancellationToken),
@@ -107,6 +113,9 @@ public sealed class BatchTaskRunner
             }
             catch (LostShuffleException e) when (lost.Add(e.Task))
             {
+                // Some readers may have its rows already, and new random values would send them to other partitions.
+                if (!e.Task.IsRelay && plan.StageOf(e.Task) is QueryStage { IsRandom: true })
+                    throw new StorageException($"{e.Message} It has random values, so it cannot be recomputed. Restart the job.", e);
                 await _store.DeleteAsync(JobFiles.Container, BatchFiles.Shuffle(e.Task), cancellationToken);
                 var (container, path) = plan.OutputOf(e.Task);
                 await _store.DeleteAsync(container, path, cancellationToken);

@@ -91,7 +91,8 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
 
     // The plan and lists of files stay: they are small, and an attempt that comes late finds by them that all is done.
     private Task RemoveAsync(string container, string folder, CancellationToken ct) => Parallel.ForEachAsync(
-        store.ListAsync(container, folder, ct).Where(file => !file.Path.EndsWith(".json", StringComparison.Ordinal)),
+        store.ListAsync(container, folder, ct).Where(file => !file.Path.EndsWith(".json", StringComparison.Ordinal)
+            || file.Path.StartsWith(folder + PlanOutline.Name, StringComparison.Ordinal)),
         new ParallelOptions { MaxDegreeOfParallelism = ParallelDeletes, CancellationToken = ct },
         async (file, token) => await store.DeleteAsync(container, file.Path, token));
 }

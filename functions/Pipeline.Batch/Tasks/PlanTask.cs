@@ -41,6 +41,7 @@ internal sealed class PlanTask(JobSpecs specs, BatchPlanner planner, JobPlans pl
             var (stored, first) = mayCommit && origin != PlanOrigin.EarlierAttempt
                 ? await new SmallWriter(publisher, plans, time).StoreAsync(plan, run, _catalog.Relations, origin == PlanOrigin.Here, ct)
                 : (await plans.WriteAsync(run, plan, ct), null);
+            if (PlanOutline.IsNeededFor(stored)) await new PlanOutline(plans).WriteAsync(stored, run, ct);
             return (ShapeOf(stored, run, planMs), first);
         }
         catch (Exception e)
@@ -82,9 +83,14 @@ internal sealed class PlanTask(JobSpecs specs, BatchPlanner planner, JobPlans pl
     private BatchShape ShapeOf(BatchPlan plan, JobRun run, long planMs)
     {
         var shown = PlanExplanation.Stages(plan).Select(s => new StageProgress(s.Name, s.DependsOn, 0, s.Tasks)).ToList();
+        var stages = plan.Graph.Select((stage, index) => stage.Shape with
+        {
+            DependsOn = plan.DependenciesOf(index),
+            Probes = StageBundles.ProbesOf(plan, index),
+            ReadsOutline = stage is BlockStage or SortStage && PlanOutline.IsNeededFor(plan),
+        });
         return new BatchShape(
-            [.. plan.Stages.Select((s, i) => s.Shape with { DependsOn = plan.DependenciesOf(i), Probes = StageBundles.ProbesOf(plan, i) })],
-            plan.Options.ParallelTasks, planMs, Plan: shown.Count <= MaxStagesShown ? shown : null,
+            [.. stages], plan.Options.ParallelTasks, planMs, Plan: shown.Count <= MaxStagesShown ? shown : null,
             Shuffles: plan.Stages.Count > 0 || plan.Output is not null,
             Races: _store.LocalPath(JobFiles.Container, JobFiles.Spec(run.JobId)) is null);
     }

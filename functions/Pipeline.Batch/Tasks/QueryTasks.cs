@@ -13,7 +13,7 @@ internal sealed class QueryTasks(
     {
         try
         {
-            return await EmitAsync(plan, task, stage.Query, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, ct), ct);
+            return await EmitOwnQueryAsync(plan, task, stage, ct);
         }
         catch (SqlMemoryException e) when (!e.MayHeal)
         {
@@ -24,7 +24,7 @@ internal sealed class QueryTasks(
 
     public Task<TaskReport> DeriveAsync(BatchPlan plan, BatchTaskRef task, DeriveStage stage, CancellationToken ct) =>
         stage.Shuffle is not null
-            ? EmitAsync(plan, task, stage.Query, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, ct), ct)
+            ? EmitOwnQueryAsync(plan, task, stage, ct)
             : RunStepAsync(
                 plan, TaskOutput.Of(plan, task), stage.Query, stage.Broadcast,
                 (session, sql, path) => session.WriteExactAsync(sql, stage.Output, path, ct), ct);
@@ -72,7 +72,22 @@ internal sealed class QueryTasks(
         return writer.WriteShuffleAsync(
             plan, task, split.Files, input => inputs.AddShareAsync(input, plan, table.Read, split, TaskPart.Whole, ct),
             (session, folder) => PartitionAsync(
-                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes), folder, ct),
+                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes), folder, isRandom: false, ct),
+            ct);
+    }
+
+    /// <summary>Runs a task of the second level of a shuffle. It merges the states of a group, which keeps their order.</summary>
+    public Task<TaskReport> RelayAsync(BatchPlan plan, BatchTaskRef task, ReduceStage stage, CancellationToken ct)
+    {
+        var (relay, partitions) = (stage.Relays!.Tasks[task.Index], stage.Relays.Partitions);
+        var source = (QueryStage)plan.Graph[relay.Stage];
+        var table = source.Shuffle!.Table with { Names = [source.Relation] };
+        var rows = table.HasOrder && source is BlockStage states ? states.Block.MergeSql : $"SELECT * FROM {source.Relation}";
+        return writer.WriteShuffleAsync(
+            plan, task, [], input => inputs.AddRelayedAsync(input, plan, task, relay, table, ct),
+            (session, folder) => PartitionAsync(
+                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, rows), folder,
+                isRandom: false, ct),
             ct);
     }
 
@@ -92,9 +107,10 @@ internal sealed class QueryTasks(
         }, ct);
 
     // Every partition that is written takes memory. If there is too little, they are written in several passes over the rows.
+    // Random values would differ between passes, so their task fails here instead, and then stores its rows first.
     private static async Task<IReadOnlyList<WrittenFile>> PartitionAsync(
         DuckDbSession session, IReadOnlyList<ColumnSchema> columns, int partitions, Func<int, int, string> sql, string folder,
-        CancellationToken ct)
+        bool isRandom, CancellationToken ct)
     {
         var areSmall = partitions >= ManyPartitions;
         for (var passes = 1; ; passes *= 4)
@@ -106,7 +122,7 @@ internal sealed class QueryTasks(
                     files.AddRange(await session.WritePartitionsAsync(sql(pass, passes), columns, folder, ct, areSmall));
                 return files;
             }
-            catch (SqlMemoryException e) when (!e.MayHeal && passes < partitions)
+            catch (SqlMemoryException e) when (!e.MayHeal && !isRandom && passes < partitions)
             {
                 // Fewer partitions at a time.
             }
@@ -133,8 +149,12 @@ internal sealed class QueryTasks(
             writer.WriteFileAsync(plan, output, plan.FilesOf(names), addTables, (session, path) => write(session, query, path), ct);
     }
 
+    private Task<TaskReport> EmitOwnQueryAsync(BatchPlan plan, BatchTaskRef task, QueryStage stage, CancellationToken ct) =>
+        EmitAsync(plan, task, stage.Query, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, ct), ct, stage.IsRandom);
+
     // Writes a task's rows as the next stage reads them: range-partitioned, hash-partitioned, as a state, or as a part of the result.
-    private Task<TaskReport> EmitAsync(BatchPlan plan, BatchTaskRef task, string sql, Func<TaskInput, Task> addTables, CancellationToken ct)
+    private Task<TaskReport> EmitAsync(
+        BatchPlan plan, BatchTaskRef task, string sql, Func<TaskInput, Task> addTables, CancellationToken ct, bool isRandom = false)
     {
         var stage = plan.StageOf(task);
         var reads = plan.FilesOf(stage.Inputs).Concat(stage.Tasks.ElementAtOrDefault(task.Index)?.Files ?? []);
@@ -143,7 +163,8 @@ internal sealed class QueryTasks(
             return writer.WriteShuffleAsync(plan, task, reads, addTables, async (session, folder) =>
             {
                 var files = await PartitionAsync(
-                    session, block.Columns, pieces, (pass, passes) => SortedResult.Cut(block, sql, pieces, pass, passes), folder, ct);
+                    session, block.Columns, pieces, (pass, passes) => SortedResult.Cut(block, sql, pieces, pass, passes),
+                    folder, isRandom, ct);
                 return await SortedResult.PlaceAsync(session, block, files, ct);
             }, ct);
         }
@@ -151,7 +172,7 @@ internal sealed class QueryTasks(
         if (stage.Shuffle is var (table, partitions))
         {
             return writer.WriteShuffleAsync(plan, task, reads, addTables, (session, folder) => PartitionAsync(
-                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, ct), ct);
+                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, isRandom, ct), ct);
         }
 
         return writer.WriteFileAsync(plan, TaskOutput.Of(plan, task), reads, addTables, async (session, path) =>

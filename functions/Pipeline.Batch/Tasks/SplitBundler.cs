@@ -19,15 +19,17 @@ internal sealed class SplitBundler(BatchInputs inputs, PartitionLayouts layouts)
         if (capacity == 1) return StageBundles.None;
 
         List<BatchFile> files = [.. splits.Skip(plan.Cores).SelectMany(split => split.Files)];
-        var footers = await inputs.ReadFootersAsync(files, ct);
+        var opened = files.FindAll(file => file.Slices == 0);
+        var footers = await inputs.ReadFootersAsync(opened, ct);
         // A file that was replaced fails the task that reads it, with a message that names it.
-        if (!files.TrueForAll(file => footers.ContainsKey(file.Path))) return StageBundles.None;
+        if (!opened.TrueForAll(file => footers.ContainsKey(file.Path))) return StageBundles.None;
 
         var stored = plan.StoredColumnsOf(plan.BlockOf(StageBundles.ScanOf(plan, probe.Stage)).Large);
         var remaining = splits.Count - plan.Cores;
         var waves = (int)Math.Ceiling((double)remaining / (capacity * plan.Cores));
         var bundles = TaskPacking.PackEvenly(
-            files, (file, group) => OpenTable.Measure(footers[file.Path], group, stored), Math.Min(remaining, waves * plan.Cores));
+            files, (file, group) => file.Slices > 0 ? FileSlices.SizeOf(file) : OpenTable.Measure(footers[file.Path], group, stored),
+            Math.Min(remaining, waves * plan.Cores));
         // Very uneven row groups leave fewer bundles than were asked for.
         return bundles.Count * capacity < remaining ? StageBundles.None : new StageBundles(bundles);
     }

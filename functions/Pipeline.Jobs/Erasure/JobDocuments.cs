@@ -30,7 +30,7 @@ internal sealed class JobDocuments(IObjectStore store, JobService jobs)
                 EraseSpec(spec, subject, isInherited: false);
                 if (!JsonNode.DeepEquals(original, spec) && !IsReadable(spec)) return false;
                 break;
-            case [_, _, "plan.json"] when namesSubject && document is JsonObject plan && plan.ContainsKey("finalSql"):
+            case [_, _, "plan.json" or "outline.json"] when namesSubject && document is JsonObject plan && plan.ContainsKey("finalSql"):
                 plan.Remove(WrittenRows);
                 ErasePlan(plan, subject);
                 break;

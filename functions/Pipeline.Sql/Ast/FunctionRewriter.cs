@@ -5,7 +5,7 @@ namespace Pipeline.Sql;
 
 /// <summary>
 /// Makes calls fit for many tasks: the time of the query becomes one constant for the whole job, DuckDB's own macros over
-/// aggregates become the aggregates, and functions that differ from call to call end the splitting.
+/// aggregates become the aggregates, and volatile functions other than random values end the splitting.
 /// </summary>
 internal sealed class FunctionRewriter(QueryBinder binder, IReadOnlyList<TableSchema> tables, TimeProvider time)
 {
@@ -17,10 +17,21 @@ internal sealed class FunctionRewriter(QueryBinder binder, IReadOnlyList<TableSc
 
     private static readonly HashSet<string> MoreVolatile = new(StringComparer.OrdinalIgnoreCase) { "reservoir_quantile" };
 
+    private static readonly HashSet<string> s_random = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "random", "uuid", "uuidv4", "uuidv7", "gen_random_uuid", "reservoir_quantile",
+    };
+
     private readonly string _now = time.GetUtcNow().ToString("yyyy-MM-dd HH:mm:ss.ffffff", CultureInfo.InvariantCulture);
 
     /// <summary>Whether a query that it has rewritten depends on the time.</summary>
     public bool UsesTime { get; private set; }
+
+    /// <summary>Why a query that it has rewritten cannot be split; null if it is deterministic but for random values.</summary>
+    public string? WhyOneTask { get; private set; }
+
+    /// <summary>True for a volatile call, and for a query or table with a sample.</summary>
+    public static bool DrawsRandomly(JsonObject node) => IsVolatile(node) || node["sample"] is not null;
 
     /// <summary>True for a function that gives the time of the query, with or without parentheses.</summary>
     public static bool IsTimeFunction(string name) => TimeNames.Contains(name);
@@ -28,12 +39,12 @@ internal sealed class FunctionRewriter(QueryBinder binder, IReadOnlyList<TableSc
     /// <summary>True for a call that may give another value each time.</summary>
     public static bool IsVolatile(JsonObject node) => node.IsExpression("FUNCTION") && IsVolatile(node.Text("function_name"));
 
-    /// <summary>Changes a query in place; gives the reason if it cannot run in parts.</summary>
+    /// <summary>Changes a query in place; gives the reason if it is not deterministic.</summary>
     public async Task<string?> RewriteAsync(JsonObject query, CancellationToken cancellationToken)
     {
         if (await ExpandMacrosAsync(query, cancellationToken) is { } unknown)
         {
-            return unknown;
+            return WhyOneTask = unknown;
         }
 
         string? reason = null;
@@ -44,22 +55,22 @@ internal sealed class FunctionRewriter(QueryBinder binder, IReadOnlyList<TableSc
                 : "";
             if (IsVolatile(name))
             {
-                reason ??= $"{name}() is non-deterministic";
+                Report($"{name}() is non-deterministic", canSplit: s_random.Contains(name));
             }
 
             if (name.Equals("age", StringComparison.OrdinalIgnoreCase) && node.Objects("children").Count() == 1)
             {
-                reason ??= "age() with one argument depends on the current date";
+                Report("age() with one argument depends on the current date", canSplit: false);
             }
 
             if (name.Equals("alias", StringComparison.OrdinalIgnoreCase))
             {
-                reason ??= "alias() depends on the text of an expression, which splitting changes";
+                Report("alias() depends on the text of an expression, which splitting changes", canSplit: false);
             }
 
-            if (node["sample"] is not null)
+            if (node.Object("sample") is { } sample)
             {
-                reason ??= "it samples rows";
+                Report(SampleBinder.Reason, SampleBinder.CanSplit(sample));
             }
 
             if (TimeNames.Contains(name))
@@ -71,6 +82,12 @@ internal sealed class FunctionRewriter(QueryBinder binder, IReadOnlyList<TableSc
         }
 
         return reason;
+
+        void Report(string why, bool canSplit)
+        {
+            reason ??= why;
+            if (!canSplit) WhyOneTask ??= why;
+        }
     }
 
     // error() is called volatile only so that nobody calls it ahead of time.

@@ -15,7 +15,9 @@ internal sealed class LogicalPlan
     {
         _compiler = compiler;
         (var root, _shared) = PlanBuilder.Build(compiler, tables, query);
-        _root = PredicatePushdown.Run(root, _shared, pushesHaving: true);
+        var demands = new DemandPushdown(compiler);
+        _root = demands.Run(PredicatePushdown.Run(root, _shared, pushesHaving: true));
+        foreach (var cte in _shared) cte.Root = demands.Run(cte.Root);
     }
 
     /// <summary>The operator that emits the result.</summary>
@@ -24,22 +26,46 @@ internal sealed class LogicalPlan
     /// <summary>After <see cref="Split"/>, where one task gets all rows of an input.</summary>
     public IReadOnlyList<Bottleneck> Bottlenecks => _distributor?.Exchanges.Bottlenecks ?? [];
 
-    /// <summary>The partitions and row groups of a table that some scan needs; null for all.</summary>
-    public ScanFilter? FilterOf(string table) => FilterWriter.Of(_compiler, [.. _shared.Select(cte => cte.Root).Prepend(_root)
-        .SelectMany(plan => plan.Descendants()).OfType<ScanNode>().Where(scan => scan.Table.Name == table)]);
+    /// <summary>The LIMIT of the result, if the first rows of a table can be enough for it.</summary>
+    public ResultLimit? Limit => _shared.Count == 0 ? ResultLimit.Of(_root) : null;
+
+    /// <inheritdoc cref="QueryPlan.SelectsPartitions"/>
+    public bool SelectsPartitions => _root is ProjectNode { Input: ScanNode scan } && scan.Conditions.All(condition =>
+        condition.Columns.All(column => LogQuery.IsPlainPartitionColumn(scan.Table, column))
+        && !_compiler.Parse([condition.Text])[0].Everything().Any(node => node.IsExpression("LAMBDA")));
+
+    /// <summary>A read with the partitions, row groups and rows of its table that some scan needs.</summary>
+    public TableRead Narrow(TableRead read)
+    {
+        List<ScanNode> scans = [.. _shared.Select(cte => cte.Root).Prepend(_root)
+            .SelectMany(plan => plan.Descendants()).OfType<ScanNode>().Where(scan => scan.Table.Name == read.Table)];
+        var counts = scans.ConvertAll(scan => (scan.Demand as FirstRows)?.Count);
+        return read with { Filter = FilterWriter.Of(_compiler, scans), MaxRows = counts.Contains(null) ? null : counts.Max() };
+    }
+
+    /// <inheritdoc cref="LogQuery.Write(ExpressionCompiler, PlanNode, LogReader)"/>
+    public string? OverLog(LogReader readLog) => _shared.Count == 0 ? LogQuery.Write(_compiler, _root, readLog) : null;
 
     /// <summary>Prunes columns, adds exchanges and cuts the plan into stages. It can be called once.</summary>
     /// <param name="sizes">The sizes of the tables.</param>
     /// <param name="types">The types of the result, as DuckDB gives them for the query as it was written; null to trust the plan's.</param>
+    /// <param name="isRandom">Whether the query has random values or a sample.</param>
     /// <exception cref="CannotSplitException">The query must run in one task.</exception>
-    public SplitQuery Split(TableSizes sizes, IReadOnlyList<string>? types)
+    public SplitQuery Split(TableSizes sizes, IReadOnlyList<string>? types, bool isRandom = false)
     {
         // DuckDB gives an untyped NULL a type only in a subquery.
         var expected = types?.Select(type => type.Replace("\"NULL\"", "INTEGER", StringComparison.Ordinal));
         if (expected?.SequenceEqual(_root.Columns.Select(column => column.Type)) == false)
             throw new CannotSplitException("its stages would return other types");
-        var (root, kept) = ColumnPruning.Run(_root, _shared);
+        var (root, kept) = ColumnPruning.Run(isRandom ? WithRandomColumns() : _root, _shared);
         _distributor = new Distributor(_compiler, sizes, kept);
         return new StageBuilder(_distributor).Build(root);
+    }
+
+    private PlanNode WithRandomColumns()
+    {
+        var rule = new RandomValues(_compiler);
+        foreach (var cte in _shared) cte.Root = rule.Run(cte.Root);
+        return rule.Run(_root);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class FilterWriter(ExpressionCompiler compiler, TableSchema tabl
     /// <summary>The filter that keeps what any of some scans of one table needs; null if that is everything.</summary>
     public static ScanFilter? Of(ExpressionCompiler compiler, IReadOnlyList<ScanNode> scans)
     {
-        if (scans.Count == 0 || scans.Any(scan => scan.Conditions.Count == 0)) return null;
+        if (scans.Count == 0 || scans.Any(scan => scan is { Conditions: [], Guards: [], Demand: not TopRows })) return null;
         var writer = new FilterWriter(compiler, scans[0].Table);
         var filters = scans.Select(writer.Write).ToList();
         return filters is [var only] ? only : new ScanFilter(
@@ -31,11 +31,18 @@ internal sealed class FilterWriter(ExpressionCompiler compiler, TableSchema tabl
     private ScanFilter Write(ScanNode scan)
     {
         // The parameter of a lambda may have the name of a column.
-        var conditions = compiler.Parse(scan.Conditions.Select(condition => condition.Print(column => SqlText.Name(column.Title))))
+        var conditions = compiler
+            .Parse(scan.Conditions.Concat(scan.Guards).Select(condition => condition.Print(column => SqlText.Name(column.Title))))
             .Where(condition => !condition.Everything().Any(node => node.IsExpression("LAMBDA"))).ToList();
-        return new ScanFilter(Weaken(conditions, OverPartitions), Weaken(conditions, OverStatistics), _statistics,
-            conditions.ConvertAll(compiler.Print));
+        var statistics = scan.Demand is TopRows top ? OverStatistics(top) : Weaken(conditions, OverStatistics);
+        return new ScanFilter(Weaken(conditions, OverPartitions), statistics, _statistics, conditions.ConvertAll(compiler.Print));
     }
+
+    // Statistics leave out NaN, which is greater than all numbers.
+    private string? OverStatistics(TopRows top) => Either([.. top.Orders.Select(order =>
+        table.Columns.First(own => own.Name == order.Value.AsColumn!.Title) is var column
+        && DuckDbType.Parse(column.Type).Name is not ("FLOAT" or "DOUBLE") and var kind && Ordered.Contains(kind)
+            ? TopRowsPredicate.Of(order, top.Count, statistic => Use(column, statistic)) : null)]);
 
     /// <summary>Conditions in which all that a leaf cannot express is taken to be true; null if nothing remains.</summary>
     private static string? Weaken(IEnumerable<JsonObject> conjuncts, Func<JsonObject, string?> leaf)

@@ -1,11 +1,16 @@
 using System.Globalization;
-using System.Text.Json;
 
 namespace Pipeline.Sql;
 
 /// <summary>Decides with DuckDB which partitions and row groups a scan can skip.</summary>
 public static class ScanPruner
 {
+    /// <summary>The relation with all row groups, which a predicate may also read.</summary>
+    internal const string Groups = SplitNames.Prefix + "groups";
+
+    /// <summary>Its column with <see cref="RowGroupStatistics.Deleted"/>.</summary>
+    internal const string Deleted = SplitNames.Prefix + "deleted";
+
     /// <summary>For each partition, whether it may hold rows that the filter lets through.</summary>
     /// <param name="filter">The filter; null keeps everything.</param>
     /// <param name="schema">The table.</param>
@@ -33,10 +38,11 @@ public static class ScanPruner
         var columns = filter.StatisticsColumns.SelectMany(c => new[]
         {
             new ColumnSchema($"min_{c.Name}", c.Type), new ColumnSchema($"max_{c.Name}", c.Type), new ColumnSchema($"nulls_{c.Name}", "BIGINT"),
-        }).Append(new ColumnSchema("row_count", "BIGINT")).ToList();
+        }).Append(new ColumnSchema(Deleted, "BIGINT")).Append(new ColumnSchema("row_count", "BIGINT")).ToList();
         return KeepAsync(filter.Statistics, columns, rowGroups, (group, c) =>
         {
             if (c == columns.Count - 1) return group.RowCount.ToString(CultureInfo.InvariantCulture);
+            if (c == columns.Count - 2) return group.Deleted.ToString(CultureInfo.InvariantCulture);
             var statistics = group.Columns.FirstOrDefault(s => string.Equals(s.Key, filter.StatisticsColumns[c / 3].Name, StringComparison.OrdinalIgnoreCase)).Value;
             return (c % 3) switch
             {
@@ -47,18 +53,28 @@ public static class ScanPruner
         }, cancellationToken);
     }
 
-    private static async Task<IReadOnlyList<bool>> KeepAsync<T>(
-        string? predicate, List<ColumnSchema> columns, IReadOnlyList<T> rows, Func<T, int, string?> value, CancellationToken cancellationToken)
+    /// <summary>For the partition values of some files, whether a predicate is true; null if it fails on any.</summary>
+    internal static Task<bool[]?> TryMatchPartitionsAsync(
+        string predicate, TableSchema schema, IReadOnlyList<IReadOnlyList<string?>> partitions, CancellationToken ct)
     {
-        if (predicate is null || rows.Count == 0)
-        {
-            return [.. Enumerable.Repeat(true, rows.Count)];
-        }
+        List<ColumnSchema> columns =
+            [.. schema.PartitionColumns.Select(name => schema.Columns.First(own => NameScope.Same(own.Name, name)))];
+        return TryMatchAsync(predicate, columns, partitions, (values, i) => values[i], ct);
+    }
 
-        // A text a column: DuckDB takes long over the thousands of literals that the values would be.
-        var lists = columns.Select((c, i) =>
-            $"CAST(unnest(from_json({SqlText.Literal(JsonSerializer.Serialize(rows.Select(row => value(row, i))))}, '[\"VARCHAR\"]')) AS {c.Type}) AS {SqlText.Name(c.Name)}");
-        var sql = $"SELECT i FROM (SELECT unnest(range({SqlText.Number(rows.Count)})) AS i, {string.Join(", ", lists)}) AS r WHERE {predicate}";
+    private static async Task<IReadOnlyList<bool>> KeepAsync<T>(
+        string? predicate, List<ColumnSchema> columns, IReadOnlyList<T> rows, Func<T, int, string?> value,
+        CancellationToken cancellationToken) =>
+        (predicate is null ? null : await TryMatchAsync(predicate, columns, rows, value, cancellationToken))
+        ?? [.. Enumerable.Repeat(true, rows.Count)];
+
+    private static async Task<bool[]?> TryMatchAsync<T>(
+        string predicate, List<ColumnSchema> columns, IReadOnlyList<T> rows, Func<T, int, string?> value,
+        CancellationToken cancellationToken)
+    {
+        if (rows.Count == 0) return [];
+        var sql = $"WITH {Groups} AS ({LiteralTable.Sql(columns, rows, value)})"
+            + $" SELECT {LiteralTable.Number} FROM {Groups} WHERE {predicate}";
         using var session = DuckDbSession.RentForPlanning();
         try
         {
@@ -76,7 +92,7 @@ public static class ScanPruner
         catch (Exception e) when (e is SqlExecutionException or SqlMemoryException or SqlTimeoutException)
         {
             // A condition that fails on a value, such as a cast, may never meet that value in the query itself.
-            return [.. Enumerable.Repeat(true, rows.Count)];
+            return null;
         }
     }
 }

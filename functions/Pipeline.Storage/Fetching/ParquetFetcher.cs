@@ -32,6 +32,10 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         return local;
     }
 
+    /// <summary>The footer of a slice's file, which must be Parquet.</summary>
+    /// <exception cref="ConditionFailedException">The file was replaced or deleted since the task was planned.</exception>
+    internal async Task<ParquetFooter> ReadFooterAsync(ParquetSlice slice, CancellationToken ct) => (await OpenAsync(slice, ct)).Footer;
+
     private async Task<LocalSlice> FetchParquetAsync(ParquetSlice slice, TaskFolder folder, CancellationToken ct)
     {
         var (file, footer) = await OpenAsync(slice, ct);

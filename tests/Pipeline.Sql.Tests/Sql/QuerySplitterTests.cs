@@ -173,7 +173,7 @@ public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutput
     }
 
     [Theory]
-    [InlineData("select k, sum(random()) from big group by k", "random() is non-deterministic")]
+    [InlineData("select k, (select random() + id from small where id = k) from big", "it has a random value in a correlated subquery")]
     [InlineData("select x, k from big order by columns(*), i limit 3", "the planner does not support * in this place")]
     [InlineData("select distinct on (columns(*)) k from big", "the planner does not support * in this place")]
     [InlineData("select row_number() over (order by i) from big", "a window function needs all rows")]
@@ -183,7 +183,7 @@ public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutput
     [InlineData("select a.k from big a join big b on a.i = b.i", "the sides of a join fit in one task")]
     [InlineData("select * from small left join big on k = id", "the sides of a join fit in one task")]
     [InlineData("select id, (select count(*) from big where k = id) from small", "a subquery fits in one task")]
-    [InlineData("select count(*) from big using sample 10%", "it samples rows")]
+    [InlineData("select count(*) from big using sample 10% (bernoulli, 7)", "it samples rows")]
     [InlineData("select * from small", "the query does not read big")]
     [InlineData("select k, alias(k) from big", "alias() depends on the text of an expression, which splitting changes")]
     [InlineData("select (k, i), count(*) from big group by 1", "an intermediate result has type STRUCT(INTEGER, BIGINT), which Parquet cannot store")]

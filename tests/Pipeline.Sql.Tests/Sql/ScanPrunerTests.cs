@@ -42,7 +42,8 @@ public class ScanPrunerTests(ITestOutputHelper output)
     [InlineData("select count(*) from flights where year + random() < 2000", "2001-01 2001-02 2001-03 null")]
     [InlineData("select count(*) from flights where month = '2001-02' and delay < random()", "2001-02")]
     [InlineData("select count(*) from flights where month = '2001-02' using sample 10 rows", "2001-01 2001-02 2001-03 null")]
-    [InlineData("select count(*) from flights tablesample 10% where month = '2001-02'", "2001-01 2001-02 2001-03 null")]
+    [InlineData("select count(*) from flights tablesample 10% where month = '2001-02'", "2001-02")]
+    [InlineData("select count(*) from flights tablesample 10 rows where month = '2001-02'", "2001-01 2001-02 2001-03 null")]
     public async Task KeepPartitions_ByAQuery_KeepsThoseThatMayMatter(string sql, string kept)
     {
         string?[] months = ["2001-01", "2001-02", "2001-03", null];

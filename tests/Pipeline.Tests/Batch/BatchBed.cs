@@ -21,7 +21,7 @@ internal sealed class BatchBed : IDisposable
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(
             new Dictionary<string, string?>(settings ?? []) { [ObjectStoreFactory.StoreRootKey] = Folder.Path }).Build();
-        var services = new ServiceCollection().AddSingleton(TimeProvider.System);
+        var services = new ServiceCollection().AddSingleton(TimeProvider.System).AddSingleton<IConfiguration>(configuration);
         PostgresDatabases.Register(services, configuration);
         if (over is not null)
             services.AddSingleton(over(ObjectStoreFactory.Create(configuration)));
@@ -37,6 +37,8 @@ internal sealed class BatchBed : IDisposable
     public List<(BatchTaskRef Task, TaskReport Report)> Reports { get; } = [];
 
     public BatchActivities Activities => Get<BatchActivities>();
+
+    public IServiceProvider Services => _services;
 
     public T Get<T>() where T : notnull => _services.GetRequiredService<T>();
 
@@ -81,13 +83,7 @@ internal sealed class BatchBed : IDisposable
     public static async Task<int> RunStageAsync(
         BatchActivities activities, JobRun run, BatchShapeStage of, int stage, List<(BatchTaskRef Task, TaskReport Report)> reports)
     {
-        if (of.Reduces)
-        {
-            var layout = await activities.LayOutPartitions(new BatchTaskRef(run.JobId, run.Run, stage, 0, 0, of.Name), default);
-            Assert.True(layout.Error is null, $"{layout.Error}");
-            of = of.With(layout.Tasks);
-        }
-
+        if (of.Reduces) of = of.With(await LayOutAsync(activities, new BatchTaskRef(run.JobId, run.Run, stage, 0, 0, of.Name), reports));
         foreach (var (level, tasks) in of.Levels().Index())
         {
             for (var task = 0; task < tasks; task++)
@@ -100,6 +96,22 @@ internal sealed class BatchBed : IDisposable
         }
 
         return of.Tasks;
+    }
+
+    /// <summary>Lays a stage out, after the second level of its shuffles if they have one, and returns its number of tasks.</summary>
+    public static async Task<int> LayOutAsync(
+        BatchActivities activities, BatchTaskRef stage, List<(BatchTaskRef Task, TaskReport Report)> reports)
+    {
+        var layout = await activities.LayOutPartitions(stage, default);
+        Assert.True(layout.Error is null, $"{layout.Error}");
+        var relay = stage with { IsRelay = true };
+        foreach (var task in Enumerable.Range(0, layout.Relays).Select(index => relay with { Index = index }))
+        {
+            reports.Add((task, await activities.RunStageTask(task, default)));
+            Assert.Null(reports[^1].Report.Error);
+        }
+
+        return layout.Relays == 0 ? layout.Tasks : await LayOutAsync(activities, relay, reports);
     }
 
     public async Task<(BatchShape Shape, BatchOutcome Outcome)> RunAsync(string spec, string jobId = "job", string run = "0123456789ab")

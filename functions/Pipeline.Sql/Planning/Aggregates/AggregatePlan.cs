@@ -15,17 +15,19 @@ internal sealed class AggregatePlan
     /// <param name="types">Their types.</param>
     /// <param name="allowsFinerGroups">Whether partials may be grouped by more than the groups.</param>
     /// <param name="adjust">Changes the two-phase form of a call.</param>
+    /// <param name="sketch">Gives the bounded state of an approximate aggregate; null for a call that keeps its values.</param>
     public AggregatePlan(
         ExpressionCompiler compiler, IReadOnlyList<AggregateCall> calls, IReadOnlyList<string> types, bool allowsFinerGroups,
-        Func<AggregateCall, AggregateState, AggregateState>? adjust = null)
+        Func<AggregateCall, AggregateState, AggregateState>? adjust = null, Func<AggregateCall, AggregateState?>? sketch = null)
     {
         var allTypes = new Queue<string>(compiler.Types([.. calls.SelectMany(call => call.Arguments).Select(compiler.Compile)]));
         var argumentTypes = calls.Select(call => call.Arguments.Select(_ => allTypes.Dequeue()).ToList()).ToList();
         (_compiler, Types) = (compiler, types);
-        _finer = FinerGrouping.Of(allowsFinerGroups ? calls : [], argumentTypes);
+        var exact = calls.Zip(argumentTypes).Where(call => allowsFinerGroups && sketch?.Invoke(call.First) is null).ToList();
+        _finer = FinerGrouping.Of(exact.ConvertAll(call => call.First), exact.ConvertAll(call => call.Second));
         _calls = _finer.NeedsCounts ? [.. calls, new AggregateCall(compiler.Parse(["count(*)"])[0])] : calls;
         _states = [.. _calls.Select((call, i) =>
-            _finer.Covers(call) ? null : AggregateStates.For(call, argumentTypes.ElementAtOrDefault(i) ?? []))];
+            _finer.Covers(call) ? null : sketch?.Invoke(call) ?? AggregateStates.For(call, argumentTypes.ElementAtOrDefault(i) ?? []))];
         if (adjust is not null) _states = [.. _states.Zip(_calls, (state, call) => state is null ? null : adjust(call, state))];
         var templates = _states.SelectMany((state, i) => (state?.Partials ?? []).Select(sql => (Sql: sql, Call: _calls[i]))).ToList();
         Partials = [.. compiler.Parse(templates.Select(t => t.Sql)).Zip(templates, (tree, t) => FillIn(tree, t.Call, withFilter: true))];

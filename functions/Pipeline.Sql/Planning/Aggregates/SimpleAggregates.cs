@@ -6,6 +6,8 @@ internal static class SimpleAggregates
     private static readonly HashSet<string> Numbers =
         ["TINYINT", "SMALLINT", "INTEGER", "BIGINT", "HUGEINT", "UTINYINT", "USMALLINT", "UINTEGER", "UBIGINT", "UHUGEINT", "FLOAT", "DOUBLE", "DECIMAL"];
 
+    public static bool IsNumber(string typeName) => Numbers.Contains(typeName);
+
     /// <summary>True if rows may be regrouped before merging without changing the value.</summary>
     public static bool IsInsensitiveToOrder(AggregateCall call) => call.Name is
         "count" or "count_star" or "count_if" or "countif" or "sum" or "min" or "max" or "avg" or "mean" or "bool_and" or "bool_or" or "bit_and" or "bit_or" or "bit_xor"

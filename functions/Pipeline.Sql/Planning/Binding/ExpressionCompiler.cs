@@ -158,7 +158,7 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
 
     private PlanColumn ColumnFor(SqlExpr value, string type, bool isRowWise)
     {
-        var origins = isRowWise && value.Columns.All(column => column.Origins is not null)
+        var origins = isRowWise && !value.IsVolatile && value.Columns.All(column => column.Origins is not null)
             ? value.Columns.SelectMany(column => column.Origins!).Distinct().ToList() : null;
         var title = value.Title is { Length: > MaxTitle } whole ? $"{whole[..MaxTitle]}…" : value.Title;
         return value.MaxDistinct is { } max ? Add(new PlanColumn(_columns.Count, title, type) { Origins = origins, MaxDistinct = max })

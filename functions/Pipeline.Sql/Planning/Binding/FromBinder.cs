@@ -11,6 +11,14 @@ internal sealed class FromBinder(PlanBuilder builder)
 
     public (PlanNode Plan, NameScope Scope) Bind(JsonObject from, NameScope? outer)
     {
+        if (from.Object("sample") is { } sample)
+        {
+            var all = from.Copy();
+            all["sample"] = null;
+            var (rows, scope) = Bind(all, outer);
+            return (SampleBinder.Bind(Compiler, rows, sample), scope);
+        }
+
         if (from.Type() == "JOIN") return BindJoin(from, outer);
         if (from.Type() == "EMPTY") return (OpaqueNode.OneRow, Scope([], [], outer));
         var (query, name) = from.Type() switch
@@ -20,6 +28,8 @@ internal sealed class FromBinder(PlanBuilder builder)
             "TABLE_FUNCTION" => (BindGenerator(from, outer), from.Object("function")!.Text("function_name")),
             "EXPRESSION_LIST" => (BindGenerator(from, outer), ""),
             "PIVOT" => (BindPivot(from, outer), "unnamed_pivot"),
+            "SHOW_REF" when from.Text("show_type") == "SUMMARY" && !builder.Gaps.IsForStream && from.Object("query") is { } summarized =>
+                (new SummaryBinder(Compiler).Bind(builder.Bind(summarized, outer)), ""),
             _ => (BindVerbatim(from, outer, "DESCRIBE and SUMMARIZE"), ""),
         };
         var (aliases, columns) = (from.Texts("column_name_alias"), query.Plan.Columns);

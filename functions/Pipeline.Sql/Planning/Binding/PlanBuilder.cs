@@ -41,7 +41,8 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         var gaps = compiler.Gaps;
         var hasCollation = query.Everything().Any(Ordering.IsNeededLater);
         if (hasCollation) gaps.PreventSplit(LosesCollation);
-        if (query.Everything().Any(node => node["sample"] is not null)) gaps.PreventPlan("it samples rows");
+        if (query.Everything().Any(node => node.Object("sample") is { } sample && (gaps.IsForStream || !SampleBinder.CanSplit(sample))))
+            gaps.PreventPlan(SampleBinder.Reason);
         query = query.Copy();
         var ctes = CteInliner.Run(query, IsCheap, gaps);
         if (ctes.Select(cte => cte.Body).Append(query).SelectMany(Tree.Everything).Count(n => n.IsExpression("SUBQUERY")) > MaxSubqueries)
@@ -166,6 +167,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         ? body.Text("setop_type") == "UNION" && body.Flag("setop_all") && !body.Objects("modifiers").Any()
             && body.Objects("children").All(IsCheap)
         : RowWise.Is(body) && body.Everything().Count(node => node.Type() == "BASE_TABLE") <= 1
+            && !body.Everything().Any(FunctionRewriter.DrawsRandomly)
             && (body.Object("from_table")?.Object("subquery")?.Object("node") is not { } inner || IsCheap(inner));
 
     private BoundQuery BindRecursive(Cte cte)

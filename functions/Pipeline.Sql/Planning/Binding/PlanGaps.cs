@@ -14,6 +14,8 @@ internal sealed class PlanGaps(bool isForStream)
     /// <summary>Why the plan has placeholders, and so must not be used; null if it has none.</summary>
     public string? WhyNoPlan { get; private set; }
 
+    public bool IsForStream => isForStream;
+
     public bool HasPlaceholders => WhyNoPlan is not null;
 
     public static string Unsupported(string what) => $"the planner does not support {what}";

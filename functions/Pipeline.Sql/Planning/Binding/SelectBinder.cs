@@ -21,6 +21,7 @@ internal sealed class SelectBinder
     {
         (_compiler, _select) = (builder.Compiler, select);
         (_plan, _scope) = new FromBinder(builder).Bind(select.Object("from_table")!, outer);
+        _plan = SampleBinder.Bind(_compiler, _plan, select.Object("sample"));
         _expressions = new ExpressionBinder(builder, _scope);
         _builder = builder;
         _stars = new StarExpander(builder, _scope);

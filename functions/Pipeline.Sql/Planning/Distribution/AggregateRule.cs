@@ -1,7 +1,7 @@
 namespace Pipeline.Sql;
 
 /// <summary>Places an aggregation: in one phase where each group is in one task already, otherwise in two.</summary>
-internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges exchanges)
+internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges exchanges, Distributor distributor)
 {
     // A tree of merges leaves at most this many partial results.
     private const int MergedPartials = 32;
@@ -11,6 +11,9 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
 
     // The share of a join's rows that filters leave.
     private const double FewRows = 0.1;
+
+    // Each group has a sample, so with more of them, their rows are shuffled instead.
+    private const int MaxSampledGroups = 100;
 
     public Placement Place(AggregateNode aggregate, Placement input)
     {
@@ -23,7 +26,9 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
             return input.Then(aggregate);
         var calls = aggregate.Calls.Where(call => !GroupBinder.IsGrouping(call.Value)).ToList();
         List<AggregateCall> parsed = [.. compiler.Parse(calls.Select(call => call.Value.Text)).Select(tree => new AggregateCall(tree))];
-        var plan = new AggregatePlan(compiler, parsed, [.. calls.Select(call => call.Column.Type)], allowsFinerGroups: true);
+        if (new QuantileRule(distributor, aggregate).TryPlace(input, parsed) is { } ranked) return ranked;
+        var sketches = SketchesFor(aggregate, input);
+        var plan = new AggregatePlan(compiler, parsed, [.. calls.Select(call => call.Column.Type)], true, sketch: sketches);
         var partials = Partial(input, aggregate.Groups, [[.. Enumerable.Range(0, aggregate.Groups.Count)]], [], plan);
         var partialKeys = partials.Plan.Columns.Take(aggregate.Groups.Count + plan.Keys.Count);
         var shrinks = plan.MergeShrinks && (plan.Keys.Count > 0 || !parsed.Exists(call => call.IsDistinct));
@@ -44,7 +49,7 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
                 return PlaceDistinctValues(aggregate, parsed, input);
             var differentSets = aggregate.Sets.Select(set => string.Join(',', set.Distinct().Order())).Distinct().Count();
             if (hasFewGroups && differentSets > 1 && differentSets == aggregate.Sets.Count)
-                return PlaceGroupingSets(aggregate, new AggregatePlan(compiler, parsed, plan.Types, allowsFinerGroups: false), input);
+                return PlaceGroupingSets(aggregate, new AggregatePlan(compiler, parsed, plan.Types, false, sketch: sketches), input);
             if (common.Count > 0) return Merge(aggregate, partials, plan, aggregate.Sets, common, []);
         }
 
@@ -52,7 +57,16 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         return Merge(aggregate, partials, plan, aggregate.Sets, [], []);
     }
 
-    private static bool IgnoresOrder(AggregateCall call) => SimpleAggregates.IsInsensitiveToOrder(call)
+    // A sample is less exact than the values, so it is only for groups that are far larger than it.
+    private Func<AggregateCall, AggregateState?>? SketchesFor(AggregateNode aggregate, Placement input)
+    {
+        var groups = exchanges.Estimator.Distinct(aggregate.Groups.Select(group => group.Column));
+        if (!exchanges.Sizes.MayShuffle || groups >= ManyGroups) return null;
+        var samples = groups <= MaxSampledGroups && exchanges.Estimator.Rows(input.Plan) > 8 * SketchAggregates.SampleSize * groups;
+        return call => SketchAggregates.CountDistinct(call) ?? (samples ? SketchAggregates.Quantile(call) : null);
+    }
+
+    public static bool IgnoresOrder(AggregateCall call) => SimpleAggregates.IsInsensitiveToOrder(call)
         || FinerGrouping.DependsOnlyOnCounts(call) || MomentAggregates.For(call, []) is not null;
 
     private static bool IsSimpleDistinct(AggregateCall call) =>

@@ -15,6 +15,8 @@ internal sealed class Distributor(
 
     public RuntimeFilters Filters => field ??= new RuntimeFilters(Exchanges.Estimator);
 
+    public AggregateRule Aggregates => new(compiler, Exchanges, this);
+
     /// <summary>Places an operator and all below it. Its columns keep their order.</summary>
     public Placement Place(PlanNode node) => Apply(node).Then(plan => plan.Select(node.Columns));
 
@@ -23,10 +25,10 @@ internal sealed class Distributor(
         ScanNode scan => PlaceScan(scan),
         SharedNode shared => PlaceShared(shared),
         FilterNode filter when sizes.MayShuffle && RankLimit.Of(filter, compiler) is { } limit =>
-            PlaceWindows(limit.Window.Calls, KeepTop(limit, Place(limit.Window.Input))).Then(filter),
+            PlaceTopRanks(limit, Place(limit.Window.Input)).Then(filter),
         FilterNode or ProjectNode or UnnestNode => Place(node.Inputs[0]).Then((UnaryNode)node),
-        AggregateNode aggregate => new AggregateRule(compiler, Exchanges).Place(aggregate, Place(aggregate.Input)),
-        WindowNode window => PlaceWindows(window.Calls, Place(window.Input)),
+        AggregateNode aggregate => Aggregates.Place(aggregate, Place(aggregate.Input)),
+        WindowNode window => PlaceAnyWindows(window.Calls, Place(window.Input)),
         DistinctNode distinct => PlaceDistinct(distinct, Place(distinct.Input)),
         SortNode sort => PlaceSort(sort, Place(sort.Input)),
         InnerJoinNode join => new JoinRule(this).Place(join),
@@ -34,7 +36,8 @@ internal sealed class Distributor(
         JoinNode join => new JoinRule(this).Place(join),
         ApplyNode apply => new SubqueryRule(this).Place(apply),
         SetNode set => set.IsUnion ? PlaceUnion(set) : PlaceSetComparison(set),
-        _ => new Placement(node.MapInputs(input => Exchanges.Gather(Place(input), "PIVOT and recursive CTEs need all rows").Plan)),
+        OpaqueNode { Sources: [var source] } opaque => PlaceOpaque(opaque, Place(source.Plan)),
+        _ => new Placement(node.MapInputs(input => GatherForOpaque(Place(input)))),
     };
 
     /// <summary>Removes duplicates within each task, where they do not matter and would otherwise be moved.</summary>
@@ -75,6 +78,21 @@ internal sealed class Distributor(
         return stored.Then(new ProjectNode(stored.Plan, items));
     }
 
+    private Placement PlaceOpaque(OpaqueNode node, Placement input) =>
+        new PivotRule(this, node).TryPlace(input) ?? new Placement(node.MapInputs(_ => GatherForOpaque(input)));
+
+    private PlanNode GatherForOpaque(Placement input) => Exchanges.Gather(input, "this PIVOT or recursive CTE needs all rows").Plan;
+
+    private Placement PlaceTopRanks(RankLimit limit, Placement input) => KeepTop(limit, input) is { } few
+        ? PlaceWindows(limit.Window.Calls, few) : PlaceAnyWindows(limit.Window.Calls, input);
+
+    private Placement PlaceAnyWindows(IReadOnlyList<Assignment> calls, Placement input)
+    {
+        var (rows, others) = new LargeWindowRule(this).Place(input, calls);
+        return PlaceWindows(others, rows);
+    }
+
+    // Brings the rows of each partition to one task.
     private Placement PlaceWindows(IReadOnlyList<Assignment> calls, Placement input)
     {
         if (calls.Any(call => call.PartitionBy.Count == 0)) input = Exchanges.Gather(input, "a window function needs all rows");
@@ -96,13 +114,13 @@ internal sealed class Distributor(
     }
 
     // A row beyond the limit in its task is beyond it in all rows, and no row within the limit ranks behind it.
-    private Placement KeepTop(RankLimit limit, Placement input)
+    private Placement? KeepTop(RankLimit limit, Placement input)
     {
         var (call, tree) = (limit.Call, compiler.Parse([limit.Call.Value.Text])[0]);
         var groups = Exchanges.Estimator.Distinct(compiler.Define(call.PartitionBy, areRowWise: true).Select(key => key.Column));
         if (input.Colocates(call.PartitionBy) || !tree.Objects("orders").Any() || tree.Objects("arg_orders").Any()
             || !(sizes.AlwaysShuffled || 2 * groups * limit.Max * input.Tasks <= Exchanges.Estimator.Rows(input.Plan)))
-            return input;
+            return null;
         var rank = call with { Column = compiler.CopyOf(call.Column) };
         return input.Then(rows => new WindowNode(rows, [rank]) { IsPartial = true }
             .Where([limit.Condition(SqlExpr.Of(rank.Column))]).Select(rows.Columns));

@@ -17,7 +17,11 @@ internal sealed record ExchangeNode(PlanNode Input, int Tasks, IReadOnlyList<Has
 /// <param name="Value">The key.</param>
 /// <param name="Type">The type as which it is hashed.</param>
 /// <param name="Sql">The key as that type; null for a row on which it fails, which the operator above then reports, if it needs it.</param>
-internal sealed record HashKey(SqlExpr Value, string Type, SqlExpr Sql);
+internal sealed record HashKey(SqlExpr Value, string Type, SqlExpr Sql)
+{
+    /// <summary>What people call it.</summary>
+    public string Title { get => field ?? Value.Title; init; }
+}
 
 /// <summary>What a partial aggregation emits.</summary>
 /// <param name="Names">The names of its columns in files: grouping keys first, then states.</param>

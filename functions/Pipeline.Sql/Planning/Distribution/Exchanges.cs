@@ -35,7 +35,7 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
     public Placement Gather(Placement input, string reason)
     {
         if (input.IsSingle) return input;
-        Warn(Estimator.Bytes(input.Plan), reason);
+        Warn(Estimator.Bytes(input.Plan), reason, isCertain: input.Plan.Descendants().All(KeepsEveryRow));
         return new Placement(SetNode.Concat([.. input.Fragments.Select(fragment => fragment.Tasks == 0 ? fragment.Root
             : Unsplit(fragment.Root) ?? new ExchangeNode(fragment.Root, fragment.Tasks, []))]));
     }
@@ -47,7 +47,8 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
         return all as ExchangeNode ?? new ExchangeNode(all, 0, []);
     }
 
-    public void Warn(double bytes, string reason) => _bottlenecks.Add(new Bottleneck((long)Math.Min(bytes, long.MaxValue / 2), reason));
+    public void Warn(double bytes, string reason, bool isCertain = false) =>
+        _bottlenecks.Add(new Bottleneck((long)Math.Min(bytes, long.MaxValue / 2), reason) { IsCertain = isCertain });
 
     /// <summary>Brings rows with equal keys to one task, unless they are there.</summary>
     /// <param name="input">The rows.</param>
@@ -81,6 +82,10 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
         return new HashKey(value, type, canTry ? SqlExpr.Over($"TRY({cast})", cast) : cast);
     }
 
+    // An expression may be far narrower than the columns that it is computed from.
+    private static bool KeepsEveryRow(PlanNode node) => node is ScanNode { Conditions: [] } or ExchangeNode or SetNode { IsUnion: true }
+        || (node is ProjectNode project && project.Items.All(item => item.Value.AsColumn is not null));
+
     // To gather a table as it is would only copy it. Its reader gets the columns that the whole query needs, though.
     private PlanNode? Unsplit(PlanNode node) => node switch
     {
@@ -96,4 +101,8 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
 /// <summary>An input of which one task needs all rows.</summary>
 /// <param name="Bytes">Its estimated size.</param>
 /// <param name="Reason">Why, for people.</param>
-internal sealed record Bottleneck(long Bytes, string Reason);
+internal sealed record Bottleneck(long Bytes, string Reason)
+{
+    /// <summary>Whether the size follows from that of tables, without a guess at what a filter or a join leaves.</summary>
+    public bool IsCertain { get; init; }
+}

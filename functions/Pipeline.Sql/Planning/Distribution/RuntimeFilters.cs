@@ -54,7 +54,7 @@ internal sealed class RuntimeFilters(Estimator estimator)
                 => merge.Inputs.Select(input => (input, (PlanColumn?)column)),
             WindowNode window when window.CommonKeys.Contains(SqlExpr.Of(column)) => [(window.Input, column)],
             InnerJoinNode join => Equivalents(join.Conditions, column).SelectMany(same => join.Inputs.Select(i => (i, (PlanColumn?)same))),
-            JoinNode { IsRowWiseOnLeft: true } join => [(join.Left, column)],
+            JoinNode { IsRowWiseOnLeft: true, RightReadsLeft: false } join => [(join.Left, column)],
             ApplyNode { IsSemiJoin: true, Comparison: "=", Operands: [var operand], Subquery.Columns: [var value] } apply
                 when !asTarget && operand.AsColumn == column && IsSameType(column, value) && apply.Subquery.OuterColumns().Count == 0
                 => [(apply.Subquery, value), (apply.Input, column)],

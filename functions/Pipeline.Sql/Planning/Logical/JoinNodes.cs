@@ -55,6 +55,9 @@ internal sealed record JoinNode(PlanNode Left, PlanNode Right, JoinKind Kind, Jo
     /// <summary>For an ASOF join, the conditions of <see cref="AsofNulls"/>. They read only columns that the others read.</summary>
     public IReadOnlyList<SqlExpr> NullGuards { get; init; } = [];
 
+    /// <summary>Whether its right side is computed from the rows of its left side, so that no filter may move into that.</summary>
+    public bool RightReadsLeft { get; init; }
+
     /// <summary>Whether it treats each left row by itself, so that it may run on any subset of them.</summary>
     public bool IsRowWiseOnLeft => Kind is not (JoinKind.Right or JoinKind.Full) && Method != JoinMethod.Positional;
 

@@ -7,6 +7,12 @@ internal sealed record ScanNode(TableSchema Table, IReadOnlyList<PlanColumn> Rea
 
     /// <summary>Whether each task reads a split of the table, and not all of it.</summary>
     public bool IsSplit { get; init; }
+
+    /// <summary>Which of its rows are needed; null for all.</summary>
+    public RowDemand? Demand { get; init; }
+
+    /// <summary>Constant conditions further up the plan. Unless all of them are true, none of its rows are needed.</summary>
+    public IReadOnlyList<SqlExpr> Guards { get; init; } = [];
 }
 
 /// <summary>A CTE with several references. Rules replace its plan in place, so that all of them see the change.</summary>
@@ -26,7 +32,7 @@ internal sealed record SharedNode(SharedPlan Plan, IReadOnlyList<(PlanColumn Col
     public override IReadOnlyList<PlanColumn> Columns => [.. Read.Select(read => read.Column)];
 }
 
-/// <summary>SQL that no rule looks into: VALUES, a table function, PIVOT or a recursive CTE. It needs all rows of its inputs.</summary>
+/// <summary>SQL that runs as it is written: VALUES, a table function, PIVOT or a recursive CTE.</summary>
 /// <param name="Query">A SELECT, which reads the inputs as <see cref="SplitNames.Input"/>.</param>
 /// <param name="Output">Its columns.</param>
 /// <param name="Sources">The inputs, each with the names that the query has for its columns.</param>

@@ -12,4 +12,8 @@ public sealed record DerivedTable(string Name, string Sql, IReadOnlyList<ColumnS
     /// <summary>For people: tables and join keys, one line each.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Description { get; init; } = [];
+
+    /// <inheritdoc cref="ScanBlock.IsRandom"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsRandom { get; init; }
 }

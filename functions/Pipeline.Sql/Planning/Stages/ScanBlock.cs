@@ -34,6 +34,14 @@ public sealed record ScanBlock(
     [JsonInclude]
     internal bool IsIntermediate { get; init; }
 
+    /// <summary>Whether its rows have random values, so that a task which runs again emits others.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsRandom { get; init; }
+
+    /// <summary>For a LIMIT without an order, how many rows of its first tasks make the others needless; otherwise null.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal long? EnoughRows { get; init; }
+
     /// <summary>What prunes the files of <see cref="Large"/> once earlier stages have run.</summary>
     [JsonInclude]
     internal IReadOnlyList<RuntimeFilter> RuntimeFilters { get; init; } = [];

@@ -88,12 +88,16 @@ internal sealed class StageBuilder(Distributor distributor)
         var hash = exchange.Keys.Count == 0 ? null
             : $"hash({string.Join(", ", exchange.Keys.Select(key => key.Sql.Print(c => stored[c])))})";
         var identity = $"{exchange.Tasks > 0} {hash} {string.Join(' ', stage.RuntimeFilters)} {sql}";
+        // Two subqueries with the same SQL draw random values of their own.
+        if (stage.IsRandom) identity += $" {SqlText.Number(_bySql.Count)}";
         if (!isResult && _bySql.TryGetValue(identity, out var same)) return same;
 
         if (_blocks.Count + _derived.Count == MaxStages) throw new CannotSplitException(PlanGaps.TooComplex);
         var name = exchange.Tasks == 0 ? SplitNames.Derived(_derived.Count) : SplitNames.Block(_blocks.Count);
-        if (exchange.Tasks == 0) _derived.Add(new DerivedTable(name, sql, columns, stage.Inputs) { Description = stage.Describe() });
-        else _blocks.Add(Block(name, sql, columns, exchange, stage) with { IsIntermediate = !isResult });
+        if (exchange.Tasks == 0)
+            _derived.Add(new DerivedTable(name, sql, columns, stage.Inputs) { Description = stage.Describe(), IsRandom = stage.IsRandom });
+        else
+            _blocks.Add(Block(name, sql, columns, exchange, stage) with { IsIntermediate = !isResult });
         var output = new StageOutput(name, columns, exchange.Tasks > 0, hash is null ? null : Shuffle(name, columns, exchange, hash));
         return isResult ? output : _bySql[identity] = output;
     }
@@ -105,7 +109,7 @@ internal sealed class StageBuilder(Distributor distributor)
         return new ShuffledTable([SplitNames.Partition(_bySql.Count)], new TableRead(stage, names, null), sql, columns, names[0])
         {
             ComputedHash = hash,
-            Title = string.Join(", ", exchange.Keys.Select(key => key.Value.Title)),
+            Title = string.Join(", ", exchange.Keys.Select(key => key.Title)),
             HasOrder = exchange.States is not null,
             MaxBytes = (long)Math.Min(Exchanges.Estimator.MaxBytes(exchange), 1e18),
         };
@@ -131,6 +135,8 @@ internal sealed class StageBuilder(Distributor distributor)
             MergeShrinks = kind != ScanBlockKind.Rows && exchange.Keys.Count == 0 && exchange.States?.Plan.MergeShrinks != false,
             Shuffled = shuffled,
             RuntimeFilters = stage.RuntimeFilters,
+            IsRandom = stage.IsRandom,
+            EnoughRows = exchange is { Keys: [], Input: SortNode { IsPartial: true, Keys: [] } limit } ? limit.Top : null,
         };
 
         string MergeStates(PartialStates states)

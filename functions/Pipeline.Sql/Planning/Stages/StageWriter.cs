@@ -18,6 +18,9 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
 
     public IReadOnlyList<RuntimeFilter> RuntimeFilters => _filters;
 
+    /// <inheritdoc cref="ScanBlock.IsRandom"/>
+    public bool IsRandom { get; } = root.OwnNodes().Any(RandomValues.AreDrawnBy);
+
     private Exchanges Exchanges => stages.Distributor.Exchanges;
 
     private SqlWriter Writer => new(WriteLeaf);
@@ -40,11 +43,15 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
 
     /// <summary>What it reads of the table that its tasks split; null if they read partitions.</summary>
     public TableRead? Source() => _source is null ? null : new TableRead(
-        _source.Table.Name, [.. _source.Read.Select(column => column.Title)], FilterWriter.Of(stages.Distributor.Compiler, [_source]));
+        _source.Table.Name, [.. _source.Read.Select(column => column.Title)], FilterWriter.Of(stages.Distributor.Compiler, [_source]))
+    {
+        MaxRows = (_source.Demand as FirstRows)?.Count,
+    };
 
     /// <summary>The hash-partitioned outputs that it reads.</summary>
+    /// <remarks>Each slice of a partition gets all rows of the other inputs, and would draw other random values for them.</remarks>
     public IReadOnlyList<ShuffledTable> Shuffled() => [.. _shuffled.GroupBy(read => read.Table.Names[0]).Select(reads =>
-        reads.ToList() is [var only] && IsRowWise(root, only.Node) ? only.Table with { Sliceable = only.Table.Names }
+        reads.ToList() is [var only] && !IsRandom && IsRowWise(root, only.Node) ? only.Table with { Sliceable = only.Table.Names }
             : reads.First().Table)];
 
     /// <summary>For people: tables, runtime filters and join keys.</summary>
@@ -149,6 +156,7 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
     {
         if (exchange is not { Tasks: 0, Keys: [], IsShared: false } || stages.IsBuilt(exchange)) return false;
         var nodes = exchange.Input.Descendants(node => node is ExchangeNode { Tasks: > 0 } ? [] : node.Inputs).ToList();
+        if (nodes.Exists(RandomValues.AreDrawnBy)) return false;
         var stored = nodes.OfType<ExchangeNode>().Where(input => input.Tasks > 0).ToList();
         if (!Exchanges.Sizes.MayShuffle && (tasks == 0 || stored.Count == 0)) return true;
         // These may pick other rows each time, and another stage may read the same exchange.

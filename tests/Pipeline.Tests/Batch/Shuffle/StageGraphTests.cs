@@ -131,8 +131,8 @@ public sealed class StageGraphTests : IDisposable
     public async Task Plan_ARepeatedSubqueryAndTwoOthers_AreThreeIndependentScans()
     {
         const string Query = """
-            select (select max(cents) from shop) - (select min(cents) from web) as a,
-              (select count(cents) from mail where cents < (select max(cents) from shop)) as b
+            select (select avg(cents) from shop) - (select sum(cents) from web) as a,
+              (select count(cents) from mail where cents < (select avg(cents) from shop)) as b
             """;
 
         var (_, shape) = await _bed.PlanAsync(Spec(Query));
@@ -142,8 +142,8 @@ public sealed class StageGraphTests : IDisposable
     }
 
     [Theory]
-    [InlineData("select rank() over (order by id) as r, h from wide where h > 0", "a window function needs all rows")]
-    [InlineData("select id + random() as r, h from wide", "the query is not split")]
+    [InlineData("select max(id) over (order by id rows 2 preceding) as r, h from wide where h > 0", "a window function needs all rows")]
+    [InlineData("select id, h from wide using sample 90% (bernoulli, 1)", "the query is not split")]
     public async Task Plan_OneTaskGetsMoreThanItsMemory_Warns(string query, string reason)
     {
         Add("wide", "0.parquet", "SELECT hash(range, 1) AS id, hash(range) AS h FROM range(1500000)");

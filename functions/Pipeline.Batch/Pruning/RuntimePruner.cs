@@ -24,7 +24,7 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
             input.Session.Confine();
             return await FilterAsync(input.Session, scan.RuntimeFilters, table, cancellationToken);
         }, cancellationToken);
-        List<BatchFile> files = [.. tasks.SelectMany(task => task.Files)];
+        List<BatchFile> files = [.. await inputs.ResolveAsync(plan, scan.Large, tasks, cancellationToken)];
         var footers = await inputs.ReadFootersAsync(files, cancellationToken);
         // A file that was replaced fails the task that reads it, with a message that names it.
         if (!files.TrueForAll(file => footers.ContainsKey(file.Path))) return tasks;

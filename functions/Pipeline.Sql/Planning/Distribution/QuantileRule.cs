@@ -1,0 +1,94 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Sql;
+
+/// <summary>
+/// Places exact quantiles of groups that are too large for one task. The rows are numbered in the order of the values, and the
+/// aggregation then only picks the one or two at each quantile's position.
+/// </summary>
+internal sealed class QuantileRule(Distributor distributor, AggregateNode aggregate)
+{
+    private readonly List<Assignment> _windows = [];
+    private readonly List<Assignment> _calls = [];
+
+    private ExpressionCompiler Compiler => distributor.Compiler;
+
+    /// <summary>The placement; null if the aggregation has no such quantile, or one of a form that this rule lacks.</summary>
+    public Placement? TryPlace(Placement input, IReadOnlyList<AggregateCall> calls)
+    {
+        if (aggregate.Sets.Count > 1 || calls.Count != aggregate.Calls.Count || !calls.Any(IsQuantile)) return null;
+        var windows = new LargeWindowRule(distributor);
+        if (!windows.AreLarge(input, [.. aggregate.Groups.Select(group => group.Value)])) return null;
+        var items = aggregate.Groups.Select(group => Assignment.Keep(group.Column)).ToList();
+        foreach (var (call, parsed) in aggregate.Calls.Zip(calls))
+        {
+            if (IsQuantile(parsed) && ValueOf(parsed, call.Column.Type) is { } value)
+            {
+                items.Add(call with { Value = Compiler.FromText($"CAST({value} AS {call.Column.Type})") });
+                continue;
+            }
+
+            if (IsQuantile(parsed) || !AggregateRule.IgnoresOrder(parsed)) return null;
+            _calls.Add(call);
+            items.Add(Assignment.Keep(call.Column));
+        }
+
+        if (windows.Place(input, _windows) is not (var numbered, [])) return null;
+        var picked = distributor.Aggregates.Place(aggregate with { Input = numbered.Plan, Calls = _calls }, numbered);
+        return picked.Then(new ProjectNode(picked.Plan, items));
+    }
+
+    private static bool IsQuantile(AggregateCall call) => call.Name is "median" or "quantile" or "quantile_disc" or "quantile_cont";
+
+    private string? ValueOf(AggregateCall call, string type)
+    {
+        if (call.IsDistinct || call.Orders.Count > 0) return null;
+        var value = Compiler.Compile(call.Arguments[0]).Text;
+        if (call.Filter is { } filter) value = $"CASE WHEN {Compiler.Compile(filter)} THEN {value} END";
+        if (call.Name == "median")
+            return $"list_aggregate([{At(value, rows => $"({rows} + 1) // 2")}, {At(value, rows => $"{rows} // 2 + 1")}], 'median')";
+        if (call.Name == "quantile_cont" && type is not ("DOUBLE" or "DOUBLE[]")) return null;
+        if (call.Arguments is not [_, var wanted]) return null;
+        if (wanted.Text("function_name") != "list_value") return Quantile(wanted);
+        var all = wanted.Objects("children").Select(Quantile).ToList();
+        return all.Contains(null) ? null : $"CASE WHEN {Count(value)} > 0 THEN [{string.Join(", ", all)}] END";
+
+        string? Quantile(JsonObject fraction)
+        {
+            // A negative fraction counts from the end.
+            if (!fraction.IsExpression("CONSTANT") || Compiler.Print(fraction) is not [>= '0' and <= '9', ..] literal) return null;
+            var typed = fraction.Object("value")?.Object("type")?.Text("id") == "DOUBLE" ? $"CAST({literal} AS DOUBLE)" : literal;
+            if (call.Name == "quantile_cont") return Interpolate(value, typed);
+            return At(value, rows => $"greatest(1, {rows} - floor({rows} - {rows} * {typed}))").Name;
+        }
+    }
+
+    private string Interpolate(string value, string fraction)
+    {
+        string Position(PlanColumn rows) => $"({rows} - 1) * CAST({fraction} AS DOUBLE)";
+        var (lower, upper) = (At(value, rows => $"floor({Position(rows)}) + 1"), At(value, rows => $"ceil({Position(rows)}) + 1"));
+        var share = $"({Position(Count(value))} - floor({Position(Count(value))}))";
+        return $"CASE WHEN {lower} = {upper} THEN {lower}"
+            + $" ELSE CAST({lower} AS DOUBLE) * (1 - {share}) + CAST({upper} AS DOUBLE) * {share} END";
+    }
+
+    private PlanColumn Count(string value) => Define(_calls, $"count({value})");
+
+    // The value at a position, which counts from 1 and follows from the number of values.
+    private PlanColumn At(string value, Func<PlanColumn, string> position)
+    {
+        var keys = aggregate.Groups.Count == 0 ? "" : $"PARTITION BY {string.Join(", ", aggregate.Groups.Select(group => group.Value))} ";
+        var order = $"{keys}ORDER BY {value} ASC NULLS LAST";
+        var row = Define(_windows, $"row_number() OVER ({order})");
+        var rows = Define(_windows, $"count({value}) OVER ({order} ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)");
+        return Define(_calls, $"min({value}) FILTER ({row} = {position(rows)})");
+    }
+
+    private PlanColumn Define(List<Assignment> items, string sql)
+    {
+        if (items.Find(item => item.Value.Text == sql) is { } known) return known.Column;
+        var defined = Compiler.Define([Compiler.FromText(sql)], areRowWise: false)[0];
+        items.Add(defined with { PartitionBy = [.. aggregate.Groups.Select(group => group.Value)] });
+        return defined.Column;
+    }
+}

@@ -1,0 +1,51 @@
+using CsCheck;
+using Pipeline.Sql;
+using Pipeline.Tests.Storage;
+using Xunit.Abstractions;
+
+namespace Pipeline.Tests.Sql.Shuffling;
+
+/// <summary>Queries whose values depend on all rows of a table give DuckDB's answer, although no task gets all rows.</summary>
+public sealed class WholeTablePropertyTests(ITestOutputHelper output)
+{
+    private const long TaskBytes = 1_000_000;
+    private const int Tasks = 100;
+
+    private readonly FeatureCoverage _coverage = new(WholeTableQueryGen.Features);
+
+    [Fact]
+    public Task Plan_WindowsQuantilesAndPivotsOverALargeTable_GiveDuckDbsAnswerInBoundedTasks() =>
+        Gen.Select(ShuffleTables.Any, WholeTableQueryGen.Query.Array[12])
+            .SampleAsync(30, output, c => CheckAsync(c.Item1, c.Item2), TestTier.IsLong ? _coverage.Missing : null);
+
+    private async Task CheckAsync(ShuffleTables tables, GeneratedQuery[] queries)
+    {
+        using var folder = new TemporaryFolder();
+        using var session = DuckDbSession.Open();
+        var files = tables.Write(session, folder.Path);
+        var sizes = new TableSizes(tables.Schemas.ToDictionary(table => table.Name, Size), false) { OneTaskBytes = TaskBytes };
+        foreach (var query in queries)
+        {
+            try
+            {
+                var plan = await new QueryPlanner().PlanAsync(query.Sql, tables.Schemas, "a", default, _ => Task.FromResult(sizes));
+                Assert.Null(plan.Reason);
+                Assert.DoesNotContain(plan.Bottlenecks, bottleneck => bottleneck.Bytes > 2 * TaskBytes);
+                var runner = new SplitRunner(folder.Path, tables.Schemas, files, session);
+                RowSets.AssertSame(await runner.AloneAsync(plan), await runner.SplitAsync(plan, "", [], () => 2), inOrder: false);
+                _coverage.Add(query.Features, isCovered: true);
+            }
+            catch (Exception e)
+            {
+                throw new InvalidOperationException($"{query.Sql}\n{e.Message}", e);
+            }
+        }
+    }
+
+    private static TableSize Size(TableSchema table) =>
+        new(Tasks * TaskBytes, Tasks, table.Columns.ToDictionary(column => column.Name, _ => 2_500L), Rows: 1_000)
+        {
+            TotalRows = Tasks * 100_000,
+            Ranges = table.Columns.ToDictionary(column => column.Name, column => column.Name == "n" ? Tasks * 100_000 : 3d),
+        };
+}
