@@ -153,7 +153,7 @@ public sealed class QueryPlanner
         {
             var columns = SkipsPruning && ColumnUse.HasStar(query) ? [.. table.Columns.Select(column => column.Name)]
                 : await ColumnUse.NeededAsync(binder, query, sql, result, table, cancellationToken);
-            reads.Add(new TableRead(table.Name, columns, null));
+            reads.Add(new TableRead(table.Name, columns, IsOnlyDescribed(query, table) ? new ScanFilter("false", null, [], []) : null));
             read.Add(table with { Columns = [.. table.Columns.IntersectBy(columns, column => column.Name)] });
         }
 
@@ -226,8 +226,14 @@ public sealed class QueryPlanner
             : $"the planner failed on it ({bug.GetType().Name})";
     }
 
-    private static bool Reads(JsonObject query, TableSchema table) => query.Everything()
-        .Any(n => n.Type() == "BASE_TABLE" && string.Equals(n.Text("table_name"), table.Name, StringComparison.OrdinalIgnoreCase));
+    private static bool Reads(JsonObject query, TableSchema table) => ReferencesTo(query, table).Any();
+
+    // DESCRIBE needs the columns of a table, and none of its rows.
+    private static bool IsOnlyDescribed(JsonObject query, TableSchema table) => ReferencesTo(query, table)
+        .All(reference => reference.Ancestors().Any(above => above.Type() == "SHOW_REF" && above.Text("show_type") == "DESCRIBE"));
+
+    private static IEnumerable<JsonObject> ReferencesTo(JsonObject query, TableSchema table) => query.Everything()
+        .Where(n => n.Type() == "BASE_TABLE" && string.Equals(n.Text("table_name"), table.Name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Steps put the query into parentheses, which a semicolon at its end would break. Only the parser can tell which semicolon that is.</summary>
     private static async Task<string> EmbeddableAsync(SqlParser parser, string sql, JsonObject query, CancellationToken cancellationToken)

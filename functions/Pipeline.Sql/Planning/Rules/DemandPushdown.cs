@@ -26,7 +26,7 @@ internal sealed class DemandPushdown(ExpressionCompiler compiler)
             SortNode { Top: 0 } none => none with { Input = Push(none.Input, null, [s_false]) },
             SortNode sort => Into(sort, DemandOf(sort)),
             AggregateNode aggregate => Into(aggregate, DemandOf(aggregate)),
-            ProjectNode project => Into(project, demand?.Over(column => project.Items.First(item => item.Column == column).Value.AsColumn)),
+            ProjectNode project => Into(project, demand?.Over(column => InputOf(project, column))),
             SetNode { IsUnion: true } union => union.MapInputs(side =>
                 Push(side, demand?.Over(column => side.Columns[union.PositionsOf([column])[0]]), guards)),
 
@@ -41,13 +41,18 @@ internal sealed class DemandPushdown(ExpressionCompiler compiler)
 
     private static Func<PlanColumn, PlanColumn?> Own(PlanNode node) => column => node.Columns.Contains(column) ? column : null;
 
+    // In a correlated subquery, an item may also be a column of the enclosing query.
+    private static PlanColumn? InputOf(ProjectNode project, PlanColumn column) =>
+        project.Items.First(item => item.Column == column).Value.AsColumn is { } input ? Own(project.Input)(input) : null;
+
     private TopRows? DemandOf(AggregateNode aggregate)
     {
         if (aggregate is not { Groups: [], Calls: [_, ..] }) return null;
         var orders = new List<SortKey>();
         foreach (var call in compiler.Parse(aggregate.Calls.Select(call => call.Value.Text)).Select(tree => new AggregateCall(tree)))
         {
-            if (call is not { Name: "min" or "max", Filter: null, Arguments: [var value] } || compiler.ColumnOf(value) is not { } column)
+            if (call is not { Name: "min" or "max", Filter: null, Arguments: [var value] } || compiler.ColumnOf(value) is not { } column
+                || !aggregate.Input.Columns.Contains(column))
                 return null;
             orders.Add(SortKey.By(column, isDescending: call.Name == "max"));
         }
