@@ -14,7 +14,7 @@ public sealed partial class OpeningsTests
         // These describe no single feature.
         "functions/README.md", "functions/docs/commands.md", "functions/docs/contributing.md", "functions/docs/routes.md",
         "functions/docs/settings.md", "functions/docs/tried.md", "functions/docs/triggers.md", "functions/docs/upgrading.md",
-        "tests/README.md",
+        "functions/docs/statements.md", "tests/README.md",
         // These need Azure.
         "infra/README.md", "infra/RUNBOOKS.md",
         // ServerOpeningsTests has these, which need another server or a client.
