@@ -166,7 +166,9 @@ public sealed class ReplayTests : DurableTest
         await Hub.StopAsync(Limit);
         change();
         await OpenAsync();
-        await Client.RaiseEventAsync(id, "go", 1, Limit);
+        // A turn that only begins to wait is not stored, so the hub repeats it at its start, and that may already fail.
+        await SettleAsync();
+        if ((await GetAsync(id)).IsRunning) await Client.RaiseEventAsync(id, "go", 1, Limit);
         return await EndAsync(id);
     }
 }
