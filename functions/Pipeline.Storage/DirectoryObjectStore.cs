@@ -12,7 +12,7 @@ namespace Pipeline.Storage;
 /// <para>Unlike Blob storage, a file system has no object below another (<c>a</c> and <c>a/b</c>). Some file systems take names that
 /// differ only in case for one. There, an object is still found only by its exact name, and writing a second spelling fails.</para>
 /// </remarks>
-public sealed class DirectoryObjectStore : IObjectStore, IFolderStore
+public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingStore
 {
     // Of the store itself; no container can have that name.
     private const string Private = ".store";
@@ -201,6 +201,17 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore
     Task<bool> IFolderStore.HasObjectsAsync(string container, string folder, CancellationToken ct) =>
         ListAsync(container, folder, ct).AnyAsync(ct).AsTask();
 
+    async Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct)
+    {
+        var (from, to) = (FileOf(container, source), FileOf(container, target));
+        if (!Exists(container, source, from) || new FileInfo(from).LinkTarget is not null) return false;
+        using var temporary = _temporary.Reserve();
+        if (!DurableFolder.TryLink(from, temporary.Path)) return false;
+        using (await _locks.AcquireAsync($"{container}/{target}", ct))
+            Commit(temporary.Path, container, target, to, WriteCondition.None, isLink: true);
+        return true;
+    }
+
     private IEnumerable<ObjectInfo> List(string container, string prefix, CancellationToken ct)
     {
         EnsureThere(container, prefix);
@@ -262,7 +273,7 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore
     /// <summary>The folder of a container.</summary>
     internal string FolderOf(string container) => IsOneContainer ? Root : Path.Combine(Root, container);
 
-    private ObjectInfo Commit(string temporary, string container, string path, string file, WriteCondition condition)
+    private ObjectInfo Commit(string temporary, string container, string path, string file, WriteCondition condition, bool isLink = false)
     {
         CheckSpelling(container, path);
         if (Directory.Exists(file))
@@ -274,7 +285,8 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore
             MakeFolder(container, path, Path.GetDirectoryName(file)!);
             var previous = Find(container, path, file);
             Check(condition, container, path, previous);
-            Stamp(temporary, previous);
+            // A link shares its time with its source.
+            if (!isLink) Stamp(temporary, previous);
             var written = InfoOf(container, path, new FileInfo(temporary))!;
             try
             {

@@ -4,7 +4,7 @@ namespace Pipeline.Storage;
 
 /// <summary>Has the tasks of jobs wait for some minutes while the store is away, so that an outage costs time and no job. Requests do not wait: who makes
 /// them is told.</summary>
-internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObjectStore, IObjectStoreLayer, IFolderStore
+internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObjectStore, IObjectStoreLayer, IFolderStore, ICopyingStore
 {
     /// <summary>How long a task waits.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
@@ -66,6 +66,9 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObj
 
     Task<bool> IFolderStore.HasObjectsAsync(string container, string folder, CancellationToken ct) =>
         TryAsync(() => inner.HasObjectsAsync(container, folder, ct), null, ct);
+
+    Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
+        TryAsync(() => ObjectCopies.TryCopyAsync(inner, container, source, target, ct), null, ct);
 
     private Task<T> TryAsync<T>(Func<Task<T>> act, Stream? content, CancellationToken ct) =>
         DataFlow.Current?.JobId is null || content is { CanSeek: false } ? act() : WaitAsync(act, content, ct);

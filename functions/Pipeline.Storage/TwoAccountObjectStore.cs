@@ -6,7 +6,7 @@ namespace Pipeline.Storage;
 /// </summary>
 /// <param name="data">The account of the data.</param>
 /// <param name="working">The account of the working state.</param>
-internal sealed class TwoAccountObjectStore(IObjectStore data, IObjectStore working) : IObjectStore
+internal sealed class TwoAccountObjectStore(IObjectStore data, IObjectStore working) : IObjectStore, ICopyingStore
 {
     /// <summary>The containers of working state.</summary>
     public static IReadOnlySet<string> WorkingContainers { get; } =
@@ -40,4 +40,7 @@ internal sealed class TwoAccountObjectStore(IObjectStore data, IObjectStore work
 
     /// <inheritdoc/>
     public string? LocalPath(string container, string path) => Of(container).LocalPath(container, path);
+
+    Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
+        ObjectCopies.TryCopyAsync(Of(container), container, source, target, ct);
 }

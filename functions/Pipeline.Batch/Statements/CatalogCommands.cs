@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -12,6 +13,10 @@ internal sealed record CatalogCommand(CatalogStatement Statement, string? TableI
 {
     /// <summary>The column's new type.</summary>
     public string? Type { get; init; }
+
+    /// <summary>The size of the table's files, while it is planned.</summary>
+    [JsonIgnore]
+    public long Bytes { get; init; }
 
     /// <summary>For OPTIMIZE, whether the table is clustered.</summary>
     public bool Sorts { get; init; }
@@ -68,6 +73,7 @@ internal sealed class CatalogCommands(
                 + "Optimize it with that program, or copy its rows with CREATE TABLE … AS.");
         }
 
+        command = command with { Bytes = table.Files.Values.Sum(file => file.Size) };
         return command with { TableId = table.Metadata.Id, Version = table.Version, Sorts = Clustering.Of(table).Count > 0 };
     }
 

@@ -5,7 +5,8 @@ namespace Pipeline.Governance;
 
 /// <summary>The store as rooms see it: every opening and writing of what has a policy asks the rules first, and the audit log only
 /// grows.</summary>
-internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : IObjectStore, IObjectStoreLayer, IGuardedStore
+internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules)
+    : IObjectStore, IObjectStoreLayer, IGuardedStore, ICopyingStore
 {
     public IObjectStore Inner => inner;
 
@@ -31,17 +32,19 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
 
     public async Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct)
     {
-        KeepAudit(container);
-        if (GovernedSubject.Of(container, path) is { } subject)
-        {
-            if (!subject.IsOfJob && NeedsGrant(subject, path))
-                await Access.EnsureFileAsync(subject.Name, Privilege.Modify, ct);
-            await rules.EnsureWriteAsync(subject, ct);
-        }
-        await AuditScope.FlushAsync();
+        await BeforeWriteAsync(container, path, ct);
         var written = await inner.WriteAsync(container, path, content, condition, ct);
         Access.AfterChange(container, path);
         return written;
+    }
+
+    public async Task<bool> TryCopyAsync(string container, string source, string target, CancellationToken ct)
+    {
+        await EnsureReadableAsync(container, source, ct);
+        await BeforeWriteAsync(container, target, ct);
+        var isCopied = await ObjectCopies.TryCopyAsync(inner, container, source, target, ct);
+        Access.AfterChange(container, target);
+        return isCopied;
     }
 
     public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
@@ -68,6 +71,19 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
 
     public Task PrefetchAsync(string container, string path, CancellationToken ct) =>
         GovernedSubject.Of(container, path) is { } subject ? rules.PrefetchAsync(subject, ct) : Task.CompletedTask;
+
+    private async ValueTask BeforeWriteAsync(string container, string path, CancellationToken ct)
+    {
+        KeepAudit(container);
+        if (GovernedSubject.Of(container, path) is { } subject)
+        {
+            if (!subject.IsOfJob && NeedsGrant(subject, path))
+                await Access.EnsureFileAsync(subject.Name, Privilege.Modify, ct);
+            await rules.EnsureWriteAsync(subject, ct);
+        }
+
+        await AuditScope.FlushAsync();
+    }
 
     private async ValueTask EnsureReadAsync(GovernedSubject subject, string path, CancellationToken ct)
     {

@@ -1,17 +1,13 @@
-using System.Security.Cryptography;
-using System.Text;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
 /// <summary>
-/// Renames a table. A table is a folder, so its files are copied, one commit creates the new table, and the old one is deleted. The rows
-/// keep their origins, and writers their positions. It may run twice.
+/// Renames a table. A table is a folder, so its files and its log are copied, and the old one is deleted. The rows keep their origins,
+/// writers their positions, and versions their numbers. It may run twice.
 /// </summary>
 internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, TableCommitter tables)
 {
-    private const int ParallelCopies = 8;
-
     // Marks the new table as this run's. Unlike a commit's id, it outlives the log's cleanup.
     private const string AppId = "pipeline.rename/";
 
@@ -61,57 +57,63 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             dataset, old => old?.IsDeleted == true || (old?.Metadata.Id == tableId && old.Version == copied), ct,
             CommitTracker.MarkCommitted);
         if ((await datasets.Log.FindAsync(dataset, ct))?.Metadata.Id != tableId) return copy;
-        await tables.DeleteAsync(name, mine => mine?.Metadata.Id == copy.Metadata.Id && mine.Version == 0, ct);
+        await tables.DeleteAsync(name, mine => mine?.Metadata.Id == copy.Metadata.Id && mine.Version == copied + 1, ct);
         throw Changed(dataset);
     }
 
     private async Task<DeltaSnapshot> CopyAsync(DeltaSnapshot table, string name, string run, CancellationToken ct)
     {
-        await CheckAsync(table, name, ct);
+        // An earlier attempt holds the name already.
+        var held = await datasets.Log.FindLastAsync(name, ct);
+        if (held?.Transactions.ContainsKey(AppId + run) != true)
+        {
+            await CheckAsync(table, name, ct);
+            if (held?.IsDeleted == true) await tables.DeleteAsync(name, other => other?.IsDeleted == true, ct);
+        }
+        else if (held.Transactions[AppId + run].Version != table.Version)
+        {
+            throw Changed(table.Dataset);
+        }
+
         await datasets.Access.BeforeRenameAsync(table.Dataset, name, ct);
-        var files = table.Files.Values.ToArray();
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelCopies, CancellationToken = ct };
-        await Parallel.ForAsync(
-            0, files.Length, options, async (i, token) => files[i] = await CopyAsync(table, files[i], name, run, token));
+        var copy = new RenamedLog(store, datasets.Log, table, name, new DeltaTransaction { AppId = AppId + run, Version = table.Version });
+        var live = table.Files.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal);
+        var removed = table.Removed.Values.Where(file => !live.Contains(file.Path))
+            .Select(file => new DeltaAdd { Path = file.Path, Size = file.Size ?? -1, Tags = file.Tags });
+        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(table, file, name, copy.PathOf(file.Path), ct), ct);
+        await Concurrent.ForEachAsync(removed, CopyIfRetainedAsync, ct);
         foreach (var setting in (string[])[DatasetPseudonyms.FileName, DatasetRetention.FileName])
         {
             if (await store.FindAsync(DatasetFolders.Container, $"{table.Dataset}/{setting}", ct) is { } file)
-                await CopyAsync(file.Path, $"{name}/{setting}", ct);
+                await ObjectCopies.StreamAsync(store, DatasetFolders.Container, file.Path, $"{name}/{setting}", ct);
         }
 
-        var change = new TableChange("CLONE")
+        if (ViewIndex.IsView(table.Metadata)) await new ViewIndex(store).AddViewAsync(name, ct);
+        else await new ViewIndex(store).AddTableAsync(name, ct);
+        if (!await datasets.Names.CreateAsync(name, () => copy.TryClaimAsync(ct), ct)) throw Taken(name);
+        return await copy.WriteAsync(ct);
+
+        async Task CopyIfRetainedAsync(DeltaAdd file)
         {
-            Added = files,
-            RenamedFrom = table,
-            Columns = [.. table.Columns.Select(column => new ColumnSchema(column.Name, column.SqlType))],
-            PartitionBy = table.Metadata.PartitionColumns,
-            ClusterBy = Clustering.Of(table),
-            IsWhole = true,
-            Definition = TableDefinition.Of(table),
-            // The new log does not tell what has happened to a view since its last refresh, so the next one is full.
-            View = ViewState.Of(table) is { } view ? view with { Version = -1 } : null,
-            DeclaresTypes = DeclaredTypes.AreOf(table),
-            Transactions = [.. table.Transactions.Values, new DeltaTransaction { AppId = AppId + run, Version = table.Version }],
-        };
-        return (await tables.CommitAsync(
-            name, other => other is null ? change : other.Transactions.ContainsKey(AppId + run) ? null : throw Taken(name), ct))!;
+            try
+            {
+                await CopyAsync(table, file, name, copy.PathOf(file.Path), ct);
+            }
+            catch (ObjectNotFoundException)
+            {
+                // It was vacuumed or erased, so its versions cannot be read under either name.
+            }
+        }
     }
 
-    private async Task<DeltaAdd> CopyAsync(DeltaSnapshot table, DeltaAdd file, string name, string run, CancellationToken ct)
+    private async Task CopyAsync(DeltaSnapshot table, DeltaAdd file, string name, string path, CancellationToken ct)
     {
-        var source = DeltaPath.ToObject(table.Dataset, file.Path);
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(run + source)));
-        var target = DatasetUploads.RewrittenName(name + source[table.Dataset.Length..], hash[..12]);
-        if (await store.FindAsync(DatasetFolders.Container, target, ct) is null) await CopyAsync(source, target, ct);
-        if (FileOrigin.WriterOf(file) is not null)
-            await CopyAsync(FileOrigin.ListOf(table.Dataset, source), FileOrigin.ListOf(name, target), ct);
-        return file with { Path = DeltaPath.FromObject(name, target) };
-    }
-
-    private async Task CopyAsync(string source, string target, CancellationToken ct)
-    {
-        await using var content = await store.OpenReadAsync(DatasetFolders.Container, source, ct);
-        await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct);
+        var (source, target) = (DeltaPath.ToObject(table.Dataset, file.Path), DeltaPath.ToObject(name, path));
+        // A copy that is still pending on the server has no bytes.
+        if ((await store.FindAsync(DatasetFolders.Container, target, ct))?.Length != file.Size)
+            await store.CopyAsync(DatasetFolders.Container, source, target, ct);
+        if (FileOrigin.WriterOf(file) is null) return;
+        await store.CopyAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, source), FileOrigin.ListOf(name, target), ct);
     }
 
     /// <summary>The error for a new name that is in use.</summary>

@@ -5,7 +5,7 @@ namespace Pipeline.Storage;
 /// <c>sales/orders/part-0.parquet</c> of the connection <c>lake</c>. So a table in any folder is one path segment, like a dataset, and
 /// logs, footers, tasks and policies need not know where it is. The connection's store rejects paths that would lead out of it.
 /// </summary>
-internal sealed class ConnectedStore(IObjectStore inner, StorageConnections connections) : IObjectStore, IObjectStoreLayer
+internal sealed class ConnectedStore(IObjectStore inner, StorageConnections connections) : IObjectStore, IObjectStoreLayer, ICopyingStore
 {
     /// <inheritdoc/>
     public IObjectStore Inner => inner;
@@ -62,6 +62,10 @@ internal sealed class ConnectedStore(IObjectStore inner, StorageConnections conn
     public string? LocalPath(string container, string path) => IsOfDatabase(container, path) ? null
         : Resolve(container, path) is { } at ? at.Store.LocalPath(at.Container, at.Path)
         : inner.LocalPath(container, path);
+
+    async Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
+        NameOf(container, source) is null && NameOf(container, target) is null
+        && await ObjectCopies.TryCopyAsync(inner, container, source, target, ct);
 
     private static ConnectedName? NameOf(string container, string path) =>
         container == DatasetFolders.Container && path is not null ? ConnectedName.Parse(path) : null;

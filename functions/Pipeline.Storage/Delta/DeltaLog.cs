@@ -81,8 +81,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     public async Task<DeltaSnapshot> ReadAsync(DeltaSnapshot latest, DatasetVersion wanted, CancellationToken ct)
     {
         var log = await ListAsync(latest.Dataset, ct);
-        var beginning = log.FirstOrDefault(f => f.File is { IsCheckpoint: false, Version: 0 }).File;
-        var first = beginning is not null && !await IsErasedAsync(beginning, ct) ? 0 : log.Where(f => f.File.IsCheckpoint).Min(f => f.File.Version);
+        var first = await FirstVersionAsync(log, ct);
         var number = wanted.Number ?? await VersionAtAsync(latest, first, wanted.AsOf!.Value, ct);
         if (number == latest.Version) return latest;
         var reason = number > latest.Version ? $"version {number} does not exist yet"
@@ -94,6 +93,17 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
             && found.Version == number
             ? found
             : throw new DeltaException(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
+    }
+
+    /// <summary>The earliest version that can be read.</summary>
+    public async Task<long> FirstVersionAsync(string dataset, CancellationToken ct) =>
+        await FirstVersionAsync(await ListAsync(dataset, ct), ct);
+
+    private async Task<long> FirstVersionAsync(IReadOnlyList<(DeltaLogFile File, ObjectInfo Info)> log, CancellationToken ct)
+    {
+        var beginning = log.FirstOrDefault(f => f.File is { IsCheckpoint: false, Version: 0 }).File;
+        return beginning is not null && !await IsErasedAsync(beginning, ct) ? 0
+            : log.Where(f => f.File.IsCheckpoint).Min(f => f.File.Version);
     }
 
     /// <summary>The actions of the commits after a version, up to a snapshot; null if one of them is no longer retained.</summary>
@@ -211,19 +221,10 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
         string? id = null)
     {
-        // So that versions are in the order of their times, though clocks differ.
-        var now = time.GetUtcNow();
-        if (before?.CommittedAt >= now) now = before.CommittedAt.AddMilliseconds(1);
         var version = (before?.Version ?? -1) + 1;
-        var info = new DeltaCommitInfo
-        {
-            Timestamp = now.ToUnixTimeMilliseconds(),
-            UserName = (await AccessContext.FindUserAsync(ct))?.Name,
-            Operation = operation,
-            OperationParameters = JsonSerializer.SerializeToElement(new Dictionary<string, string>()),
-            EngineInfo = "Pipeline",
-            TxnId = id ?? Guid.NewGuid().ToString(),
-        };
+        var user = await AccessContext.FindUserAsync(ct);
+        var info = InfoOf(before, operation, id) with { UserName = user?.Name };
+        var now = DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value);
         IReadOnlyList<DeltaAction> commit = [new DeltaAction { CommitInfo = info }, .. actions];
         var lines = DeltaAction.Write(commit);
         var path = DeltaPath.Commit(dataset, version);
@@ -247,6 +248,24 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         return snapshot;
     }
 
+    /// <summary>Describes the commit that follows a version. It is later than that, even if clocks differ.</summary>
+    public DeltaCommitInfo InfoOf(DeltaSnapshot? before, string operation, string? id = null) => new()
+    {
+        Timestamp = Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), (before?.CommittedAt.ToUnixTimeMilliseconds() ?? 0) + 1),
+        Operation = operation,
+        OperationParameters = JsonSerializer.SerializeToElement(new Dictionary<string, string>()),
+        EngineInfo = "Pipeline",
+        TxnId = id ?? Guid.NewGuid().ToString(),
+    };
+
+    /// <summary>The actions that stand for a commit whose content is gone.</summary>
+    public static IReadOnlyList<DeltaAction> Erased(DeltaCommitInfo info)
+    {
+        IReadOnlyList<string> feature = [DeltaProtocol.Erased];
+        var protocol = new DeltaProtocol { MinReaderVersion = 3, MinWriterVersion = 7, ReaderFeatures = feature, WriterFeatures = feature };
+        return [new DeltaAction { CommitInfo = info }, new DeltaAction { Protocol = protocol }];
+    }
+
     /// <summary>Takes all out of a commit but when it was made and by what: a checkpoint must have the rest.</summary>
     public async Task EraseAsync(string dataset, ObjectInfo commit, CancellationToken ct)
     {
@@ -256,9 +275,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         if (actions.Exists(a => a.IsErased)) return;
         var (known, at) = (actions.Select(a => a.CommitInfo).FirstOrDefault(i => i is not null), TimeOf(actions));
         var info = new DeltaCommitInfo { Timestamp = at?.ToUnixTimeMilliseconds(), Operation = known?.Operation, EngineInfo = known?.EngineInfo, TxnId = known?.TxnId };
-        IReadOnlyList<string> feature = [DeltaProtocol.Erased];
-        var protocol = new DeltaProtocol { MinReaderVersion = 3, MinWriterVersion = 7, ReaderFeatures = feature, WriterFeatures = feature };
-        var left = DeltaAction.Write([new DeltaAction { CommitInfo = info }, new DeltaAction { Protocol = protocol }]);
+        var left = DeltaAction.Write(Erased(info));
         try
         {
             await store.WriteAsync(DatasetFolders.Container, commit.Path, new MemoryStream(left), WriteCondition.IfMatch(commit.ETag), ct);

@@ -79,9 +79,6 @@ internal sealed record TableChange(string Operation)
     /// <summary>What a job has computed the rows from; null for other writers.</summary>
     public IReadOnlyList<DataSource>? Sources { get; init; }
 
-    /// <summary>For the first commit under a new name, the table under its old one.</summary>
-    public DeltaSnapshot? RenamedFrom { get; init; }
-
     /// <summary>For a table's first commit, the user who owns it; null for none. The committer sets it.</summary>
     public string? Creator { get; init; }
 

@@ -18,6 +18,18 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
 
+    /// <summary>The actions of a commit that hides a dataset.</summary>
+    public static IReadOnlyList<DeltaAction> Actions()
+    {
+        var metadata = new DeltaMetadata
+        {
+            Id = Guid.NewGuid().ToString(),
+            SchemaString = DeltaSchema.Write([]),
+            Configuration = new Dictionary<string, string?> { [TableRules.Deleted] = "true" },
+        };
+        return [new() { Protocol = new DeltaProtocol() }, new() { MetaData = metadata }];
+    }
+
     /// <summary>Makes sure that whoever deletes a dataset is dead.</summary>
     /// <exception cref="StorageException">It may still be at it.</exception>
     public void EnsureIsOver(DeltaSnapshot marked)
@@ -32,9 +44,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     /// <returns>The commit that says so; null where another writer was quicker.</returns>
     public async Task<DeltaSnapshot?> MarkAsync(string dataset, DeltaSnapshot? before, CancellationToken ct)
     {
-        var metadata = new DeltaMetadata { Id = Guid.NewGuid().ToString(), SchemaString = DeltaSchema.Write([]), Configuration = new Dictionary<string, string?> { [TableRules.Deleted] = "true" } };
-        DeltaAction[] actions = [new() { Protocol = new DeltaProtocol() }, new() { MetaData = metadata }];
-        var marked = await listing.Log.TryCommitAsync(dataset, before, "DELETE", actions, ct);
+        var marked = await listing.Log.TryCommitAsync(dataset, before, "DELETE", Actions(), ct);
         if (marked is null || before is not { IsDeleted: true } || await IsInLogAsync(before, ct)) return marked;
 
         // Another writer has finished that deletion, which freed the version. This commit would delete the next dataset of the name.

@@ -162,7 +162,7 @@ internal static class TableRules
         var protocol = before?.Protocol ?? new DeltaProtocol();
         if (before is null) settings[OfPipeline] = "true";
         if (change.Creator is { } creator) settings[Creator] = creator;
-        if ((before ?? change.RenamedFrom) is { } earlier) FormerColumns.Record(earlier, columns, settings);
+        if (before is not null) FormerColumns.Record(before, columns, settings);
         if (change.StreamingView is { } streaming) settings[StreamingViews.Setting] = StreamingViews.ToJson(streaming);
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
         var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];

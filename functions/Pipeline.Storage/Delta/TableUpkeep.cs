@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text;
 using System.Xml;
 
 namespace Pipeline.Storage;
@@ -132,21 +131,15 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     // False where the table was deleted meanwhile: a checkpoint would bring it back.
     private async Task<bool> WriteAsync(DeltaSnapshot table, IEnumerable<DeltaRemove> known, CancellationToken ct)
     {
-        using var folder = TaskFolder.Create();
-        var local = folder.File("checkpoint.parquet");
         var removed = known.ToList();
-        await DeltaCheckpoint.WriteAsync(table, removed, local, folder, ct);
-        var path = DeltaPath.Checkpoint(table.Dataset, table.Version);
-        await using (var content = PortableFile.OpenRead(local)) await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
+        var path = await DeltaCheckpoint.StoreAsync(store, table, removed, ct);
         if (!await log.HasAsync(table, ct))
         {
             await store.DeleteAsync(DatasetFolders.Container, path, ct);
             return false;
         }
 
-        var size = 2 + table.Transactions.Count + table.Files.Count + removed.Count;
-        var hint = string.Create(CultureInfo.InvariantCulture, $"{{\"version\":{table.Version},\"size\":{size}}}");
-        await store.WriteAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(table.Dataset), new MemoryStream(Encoding.UTF8.GetBytes(hint)), WriteCondition.None, ct);
+        await DeltaCheckpoint.WriteHintAsync(store, table, removed.Count, ct);
         return true;
     }
 

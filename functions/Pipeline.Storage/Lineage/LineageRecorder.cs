@@ -12,7 +12,6 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
     /// <summary>The lineage after a change; null if it stays as it is.</summary>
     public async Task<TableLineage?> AfterAsync(string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
-        if (change.RenamedFrom is { } renamed) return TableLineage.AfterRename(renamed);
         var added = change.Sources ?? (change.AddsRows ? SourcesOfStream(dataset) : []);
         var replacesAll = change.IsWhole && (change.Sources is not null || change.IsPlainWrite);
         if (added.Count == 0 && !replacesAll) return null;

@@ -72,12 +72,12 @@ internal sealed record TableLineage
     /// <summary>Identifies a table across renames.</summary>
     public static string IdOf(DeltaMetadata table) => Of(table).OriginalId ?? table.Id;
 
-    /// <summary>That of a table under its next name.</summary>
-    public static TableLineage AfterRename(DeltaSnapshot table)
+    /// <summary>That of a version of a table under its next name.</summary>
+    public static TableLineage AfterRename(DeltaSnapshot table, DeltaMetadata version) => Of(version) with
     {
-        var lineage = Of(table.Metadata);
-        return lineage with { OriginalId = IdOf(table.Metadata), FormerNames = [.. (lineage.FormerNames ?? []).Union([table.Dataset])] };
-    }
+        OriginalId = IdOf(table.Metadata),
+        FormerNames = [.. (Of(table.Metadata).FormerNames ?? []).Union([table.Dataset])],
+    };
 
     /// <summary>The lineage after a commit of rows from some sources.</summary>
     public TableLineage With(IEnumerable<DataSource> added, bool replacesAll)

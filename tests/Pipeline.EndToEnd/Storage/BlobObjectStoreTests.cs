@@ -30,6 +30,17 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
     public Task DisposeAsync() => Task.CompletedTask;
 
     [SkippableFact]
+    public async Task Copy_IsMadeByTheService()
+    {
+        await WriteAsync("a b/c", "x");
+
+        Assert.True(await ObjectCopies.TryCopyAsync(Store, Container, "a b/c", "d", s_ct));
+
+        Assert.Equal("x", await ReadAsync("d"));
+        await Assert.ThrowsAsync<ObjectNotFoundException>(() => Store.CopyAsync(Container, "missing", "e", s_ct));
+    }
+
+    [SkippableFact]
     public async Task LocalPath_OfABlob_IsNone()
     {
         await WriteAsync("a", "x");

@@ -91,7 +91,7 @@ internal static class StatementRuns
         return await bed.EndAsync(run);
     }
 
-    private static string RowsOf(this BatchBed bed, BatchOutcome outcome)
+    public static string RowsOf(this BatchBed bed, BatchOutcome outcome)
     {
         if (outcome.Report.Error is { } error) return error.Message;
         var files = string.Join(", ", outcome.Files.Select(file => $"'{bed.Folder[JobFiles.Results, file]}'"));
@@ -133,5 +133,5 @@ internal static class StatementRuns
     private static async Task<IEnumerable<(int Index, Stage Item)>> StagesAsync(BatchBed bed, JobRun run) =>
         (await bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default)).Graph.Index();
 
-    private static bool WritesTable(Stage stage) => stage is RewriteStage or SortRunsStage or CompactStage;
+    private static bool WritesTable(Stage stage) => stage is RewriteStage or SortRunsStage or CompactStage or ConvertStage;
 }
