@@ -28,7 +28,7 @@ internal static class BatchFiles
     public static string Part(JobRun run, int index) => $"{Parts(run)}part-{index:D5}.parquet";
 
     /// <summary>A file that a job writes to a dataset (see <see cref="Storage.DatasetFolders.IsTableFile"/>).</summary>
-    public static string Published(BatchOutputSpec output, JobRun run, int index, string folder = "") =>
+    public static string Published(BatchOutputSpec output, JobRun run, long index, string folder = "") =>
         $"{output.Dataset}/{folder}{Name(run, index)}";
 
     /// <summary>The name of such a file, without its folders.</summary>

@@ -56,6 +56,13 @@ public sealed record BatchPlan(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Cores { get; init; }
 
+    /// <summary>How its <see cref="StageKind.BundledScan"/> stages are bundled; null if it has none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal RemoteBundles? RemoteBundles { get; init; }
+
+    /// <summary>How many tasks of a stage start before its <see cref="StageBundles"/> are known.</summary>
+    internal int Probes => RemoteBundles?.Slots ?? Cores;
+
     /// <summary>What the query reads of the dataset that it writes; null if it does not read that dataset's latest version.</summary>
     [JsonInclude]
     internal OutputRead? OutputRead { get; init; }
@@ -173,7 +180,7 @@ public sealed record BatchPlan(
     {
         _ when task.IsRelay => (JobFiles.Container, BatchFiles.Shuffle(task)),
         RewriteStage => (JobFiles.Container, BatchFiles.Rewritten(task.JobRun, task.Index)),
-        WriteStage or SortRunsStage or CompactStage => (JobFiles.Container, BatchFiles.Added(task)),
+        WriteStage or SortRunsStage or CompactStage or ConvertStage => (JobFiles.Container, BatchFiles.Added(task)),
         { Shape.Deals: true } => (JobFiles.Container, BatchFiles.Shuffle(task)),
         var stage when MakesResult(stage) =>
             (Container(), Part(task.JobRun, Graph.Take(task.Stage).Where(MakesResult).Sum(s => s.TaskCount) + task.Index)),

@@ -102,6 +102,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var plan = hasNothingNew ? EmptyPlan(spec, query, score)
             : await PlanAsync(spec, tables, query, score, cancellationToken, MaxDirectPartitions);
         if (!job.IsOnlyDescribed && query.Limit is null && !tables.Any(table => table.IsLocal)) Disk?.EnsureFits(plan, query);
+        if (!tables.Any(table => table.IsLocal)) plan = RemoteBundles.AddTo(plan, Shares(spec, tables).ParallelTasks, Disk);
         return StatementStages.AddTo(plan, lowered) with
         {
             CompleteAt = completeAt,
@@ -185,7 +186,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         if (statesAreResult && spec.Output is { PartitionBy.Count: > 0 })
         {
             var partitions = TaskPacking.Partitions(stages.Sum(s => s.Tasks.Sum(t => t.Bytes)), Shares(spec, tables));
-            stages.Add(new WriteStage(Math.Min(partitions, TaskPacking.MostPartitions)));
+            stages.Add(spec.Options.ShufflePartitions is null && partitions > maxDirectPartitions
+                ? new WriteStage(partitions) { Kind = StageKind.SharedWrite }
+                : new WriteStage(Math.Min(partitions, TaskPacking.MostPartitions)));
         }
 
         return new BatchPlan(
@@ -273,7 +276,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         }
     }
 
-    private static async Task<QueryPlan?> QueryAsync(
+    private async Task<QueryPlan?> QueryAsync(
         QueryPlanner planner, LoweredQuery lowered, List<SpecFault> faults, CancellationToken cancellationToken)
     {
         var (spec, tables) = (lowered.Spec, lowered.Tables);
@@ -281,7 +284,11 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             return await (spec.Statement is null ? planner : planner.ForGenerated).PlanAsync(
                 spec.Query, [.. tables.Select(t => t.Schema)], Largest(spec, tables), cancellationToken,
-                reads => new TableMeter(tables, Shares(spec, tables)).MeasureAsync(reads, cancellationToken));
+                async reads => await new TableMeter(tables, Shares(spec, tables)).MeasureAsync(reads, cancellationToken) with
+                {
+                    MaxDirectPartitions = MaxDirectPartitions,
+                    OutputPartitions = spec.Output?.PartitionBy ?? [],
+                });
         }
         catch (SqlException e)
         {

@@ -41,8 +41,8 @@ internal static class PlanExplanation
             yield return "partial distinct";
         if (scans.Exists(s => s.Block.Kind == ScanBlockKind.Top))
             yield return "top-N per task";
-        yield return plan.Graph is [.., RewriteStage or CompactStage] ? "files rewritten in parallel"
-            : plan.Graph.Any(s => s is SortStage) ? "range-partitioned sort"
+        yield return plan.Graph is [.., RewriteStage or CompactStage or ConvertStage] ? "files rewritten in parallel"
+            : plan.Graph.Any(s => s is SortStage or { Kind: StageKind.RangeReduce }) ? "range-partitioned sort"
             : plan.StatesAreResult ? "result written by all tasks" : "result collected by one task";
     }
 
@@ -72,8 +72,7 @@ internal static class PlanExplanation
             stage.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)) + broadcast.Sum(f => f.RowGroups.Count) * stage.TaskCount,
             [
                 .. Describe(plan, stage),
-                .. stage.Shuffle is { Table.Title: var key, Partitions: var dealt }
-                    ? [$"hash-partitions its output on {key} into {dealt} partitions"] : Array.Empty<string>(),
+                .. Partitioning(stage.Shuffle),
                 .. stage.HasTwoLevels ? ["first repartitions its input, in as many tasks again"] : Array.Empty<string>(),
                 .. stage.Shape.EnoughRows is not null ? ["stops when its first tasks have enough rows"] : Array.Empty<string>(),
                 .. stage.MayStay ? ["switches to a broadcast join at run time if the other inputs are small"] : Array.Empty<string>(),
@@ -86,6 +85,13 @@ internal static class PlanExplanation
                 levels[level], 0, 0, 0, [$"merges {stage.FanIn} partial results into one"]);
     }
 
+    private static IReadOnlyList<string> Partitioning(TableShuffle? shuffle) => shuffle switch
+    {
+        null => [],
+        { Table.Ranges: > 0 } => [$"range-partitions its output into {shuffle.Partitions} partitions"],
+        _ => [$"hash-partitions its output on {shuffle.Table.Title} into {shuffle.Partitions} partitions"],
+    };
+
     private static IReadOnlyList<string> Describe(BatchPlan plan, BatchStage stage) => stage switch
     {
         QueryStage query => query.Description,
@@ -95,12 +101,13 @@ internal static class PlanExplanation
         RewriteStage => [$"rewrites the files of dataset {plan.Output!.Dataset} whose rows change, in as many tasks as their size needs"],
         SortRunsStage => ["sorts the rows that are not clustered yet, in as many tasks as their size needs"],
         CompactStage => ["writes the new files, one in each task"],
+        ConvertStage => ["converts the files to the new columns, in as many tasks as their size needs"],
         _ => [],
     };
 
     private static PlanStage Final(BatchPlan plan)
     {
-        if (plan.Graph is [.., (RewriteStage or CompactStage) and var last])
+        if (plan.Graph is [.., (RewriteStage or CompactStage or ConvertStage) and var last])
             return new PlanStage("final", [last.Title], 1, 0, 0, 0, ["commits the new files"]);
         var read = Read(plan, plan.FinalInputs);
         string[] details = plan.StatesAreResult ? ["uses the task outputs as the result"]

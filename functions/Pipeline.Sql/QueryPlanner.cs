@@ -175,7 +175,7 @@ public sealed class QueryPlanner
             if (reason is not null) return plan;
             var sizes = measure is null ? TableSizes.Unmeasured(large!.Name) : await measure(plan.Reads);
             if (!reads.Exists(table => sizes.IsSplit(table.Table))) return plan with { Reason = TooSmall };
-            var split = logical.Split(sizes, [.. result.Select(column => column.Type)], isRandom: volatility is not null);
+            var split = logical.Split(sizes, result, isRandom: volatility is not null);
             return plan with { Split = split, Bottlenecks = logical.Bottlenecks };
         }
         catch (CannotSplitException e)

@@ -82,7 +82,7 @@ internal static class BatchCost
             {
                 var parts = plan.ResultTasks(new JobRun("", "")).Count();
                 // Those that make the result write an object with a segment for each of these tasks, too, and each of these a file at least.
-                reads += 2L * parts * stage.TaskCount;
+                reads += 2L * parts * (stage.Kind == StageKind.SharedWrite ? 1 : stage.TaskCount);
                 writes += parts + stage.TaskCount;
             }
         }

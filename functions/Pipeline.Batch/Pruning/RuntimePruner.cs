@@ -11,6 +11,8 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
     // Up to this many keys are compared one by one, more as so many ranges.
     private const int MaxRanges = 64;
 
+    private const int SplitsAtOnce = 64;
+
     // More keys leave few gaps, and give one range.
     private const int MaxSortedKeys = 20_000;
 
@@ -24,19 +26,35 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
             input.Session.Confine();
             return await FilterAsync(input.Session, scan.RuntimeFilters, table, cancellationToken);
         }, cancellationToken);
-        List<BatchFile> files = [.. await inputs.ResolveAsync(plan, scan.Large, tasks, cancellationToken)];
-        var footers = await inputs.ReadFootersAsync(files, cancellationToken);
-        // A file that was replaced fails the task that reads it, with a message that names it.
-        if (!files.TrueForAll(file => footers.ContainsKey(file.Path))) return tasks;
+        var kept = new List<BatchFile>();
+        // The footers of a large table do not fit the memory.
+        foreach (var splits in tasks.Chunk(SplitsAtOnce))
+        {
+            // A file that was replaced fails the task that reads it, with a message that names it.
+            if (await KeepAsync(plan, scan, splits, filter, cancellationToken) is not { } groups) return tasks;
+            kept.AddRange(groups);
+        }
 
-        var stored = plan.StoredColumnsOf(scan.Large);
+        return TaskPacking.AtLeastOne(
+            TaskPacking.Pack(kept, (group, _) => (group.Rows, group.Bytes), tasks.Max(task => task.Bytes), plan.Options.ParallelTasks));
+    }
+
+    // The row groups that may match, each as a file of its own.
+    private async Task<IEnumerable<BatchFile>?> KeepAsync(
+        BatchPlan plan, ScanBlock scan, BatchTask[] splits, ScanFilter filter, CancellationToken ct)
+    {
+        List<BatchFile> files = [.. await inputs.ResolveAsync(plan, scan.Large, splits, ct)];
+        var footers = await inputs.ReadFootersAsync(files, ct);
+        if (!files.TrueForAll(file => footers.ContainsKey(file.Path))) return null;
+        var (table, stored) = (plan.Tables.First(t => t.Name == scan.Large.Table), plan.StoredColumnsOf(scan.Large));
         var groups = files.SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group))).ToList();
         var matches = await ScanPruner.KeepRowGroupsAsync(
-            filter, groups.ConvertAll(g => Statistics(table, filter, g.File, footers[g.File.Path], g.Group)), cancellationToken);
-        return TaskPacking.AtLeastOne(TaskPacking.Pack(
-            [.. groups.Where((_, i) => matches[i]).Select(g => g.File with { RowGroups = [g.Group] })],
-            (file, group) => OpenTable.Measure(footers[file.Path], group, stored),
-            tasks.Max(task => task.Bytes), plan.Options.ParallelTasks));
+            filter, groups.ConvertAll(g => Statistics(table, filter, g.File, footers[g.File.Path], g.Group)), ct);
+        return groups.Where((_, i) => matches[i]).Select(g =>
+        {
+            var (rows, bytes) = OpenTable.Measure(footers[g.File.Path], g.Group, stored);
+            return g.File with { RowGroups = [g.Group], Rows = rows, Bytes = bytes };
+        });
     }
 
     private static async Task<ScanFilter> FilterAsync(

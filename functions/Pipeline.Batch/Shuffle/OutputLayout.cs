@@ -1,4 +1,5 @@
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -16,9 +17,6 @@ internal sealed record OutputPiece(IReadOnlyList<ShuffleSegment> Segments)
 /// <summary>Shares the rows of a partitioned dataset out among the tasks that write it.</summary>
 internal static class OutputLayout
 {
-    // More is written in several pieces, so that one large partition does not keep one task busy all the time.
-    private const long LargestPiece = 128 << 20;
-
     /// <summary>The pieces of each task. Every task works out the same.</summary>
     /// <param name="segments">All segments, in the order of the rows.</param>
     /// <param name="tasks">How many tasks write.</param>
@@ -36,6 +34,7 @@ internal static class OutputLayout
         return shares;
     }
 
+    // A large partition is written in several pieces, which fit the disk and keep several tasks busy.
     private static IEnumerable<OutputPiece> Pack(IGrouping<string?, ShuffleSegment> partition)
     {
         if (partition.Key is null)
@@ -43,7 +42,7 @@ internal static class OutputLayout
         var (pieces, bytes) = (new List<List<ShuffleSegment>>(), long.MaxValue);
         foreach (var segment in partition)
         {
-            if (bytes + (double)segment.Length > LargestPiece)
+            if (bytes + (double)segment.Length > TaskFolder.FetchBytes)
             {
                 pieces.Add([]);
                 bytes = 0;

@@ -37,6 +37,7 @@ internal static class PartitionLayout
             return [.. Enumerable.Range(0, partitions).Select(p => (IReadOnlyList<PartitionShare>)[new PartitionShare(p)])];
         var total = Enumerable.Range(0, partitions).Sum(p => tables.Sum(table => table.BytesOf(p).Sum()));
         var even = Math.Max(1, total / Math.Min(TaskPacking.Partitions(total, options), partitions));
+        if (tables is [{ Table.Ranges: > 0 } ranges]) return InOrder(ranges, partitions, even);
         var shares = Enumerable.Range(0, partitions).SelectMany(p => Split(tables, p, even)).Where(s => s.Bytes > 0).OrderByDescending(s => s.Bytes).ToList();
         var wanted = TaskPacking.FillWaves((int)((shares.Sum(s => s.Bytes) + even - 1) / even), total, cores);
         var tasks = Enumerable.Range(0, Math.Clamp(wanted, 1, Math.Max(1, shares.Count))).Select(_ => new List<PartitionShare>()).ToList();
@@ -58,6 +59,27 @@ internal static class PartitionLayout
     /// <param name="tasks">The shares of the last table.</param>
     public static int Collectors(long bytes, long segments, IReadOnlyList<BatchTask> tasks) =>
         (bytes * tasks.Count) + (segments * BytesOfSegment) > tasks.Sum(t => t.Bytes) ? 0 : (int)Math.Clamp(segments / SegmentsOfTask, 1, MostCollectors);
+
+    // Each task gets consecutive ranges, so that the outputs of the tasks follow each other.
+    private static List<IReadOnlyList<PartitionShare>> InOrder(ShuffleSizes ranges, int partitions, long even)
+    {
+        var (tasks, load) = (new List<List<PartitionShare>> { new() }, 0L);
+        for (var partition = 0; partition < partitions; partition++)
+        {
+            var bytes = ranges.BytesOf(partition).Sum();
+            if (bytes == 0) continue;
+            if (load > 0 && load + bytes > even)
+            {
+                tasks.Add([]);
+                load = 0;
+            }
+
+            tasks[^1].Add(new PartitionShare(partition));
+            load += bytes;
+        }
+
+        return [.. tasks];
+    }
 
     private static IEnumerable<(PartitionShare Share, long Bytes)> Split(List<ShuffleSizes> tables, int partition, long even)
     {

@@ -133,7 +133,7 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         if (laidOut is not null) plan = plan with { Stages = laidOut };
         foreach (var index in begun)
         {
-            var mayBundle = StageBundles.ProbesOf(plan, index) > 0 && StageBundles.SplitsOf(plan, index).Count > plan.Cores;
+            var mayBundle = StageBundles.ProbesOf(plan, index) > 0 && StageBundles.SplitsOf(plan, index).Count > plan.Probes;
             if (mayBundle && await FindBundlesAsync(run, index, cancellationToken) is { } bundles) plan = bundles.ApplyTo(plan, index);
         }
 

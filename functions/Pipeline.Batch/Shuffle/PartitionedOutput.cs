@@ -34,9 +34,11 @@ public sealed class PartitionedOutput(IObjectStore store, ShuffleStore shuffles,
         var most = new FileInfo(file).Length / (plan.Options.TaskSize ?? TaskPacking.SmallestShare);
         var areWhole = most > 0 && await session.RunAsync(
             $"SELECT count(*) FROM (SELECT DISTINCT {columns} FROM {Rows} LIMIT {SqlText.Number(most + 1)})", reader => reader.Read() && reader.GetInt64(0) <= most, cancellationToken);
+        var buckets = plan.Graph[^1].Kind == StageKind.SharedWrite ? 1 : plan.Stages[^1].Partitions;
         var written = areWhole
             ? await OutputFiles.WritePartitionsAsync(session, $"SELECT * FROM {Rows}", stored, folder, output.Compression, output.PartitionBy, cancellationToken)
-            : await session.WritePartitionsAsync($"SELECT *, hash({columns}) % {SqlText.Number(plan.Stages[^1].Partitions)} FROM {Rows}", stored, folder, cancellationToken);
+            : await session.WritePartitionsAsync(
+                $"SELECT *, hash({columns}) % {SqlText.Number(buckets)} FROM {Rows}", stored, folder, cancellationToken);
         await shuffles.WriteAsync(task, written, cancellationToken);
     }
 
@@ -46,10 +48,7 @@ public sealed class PartitionedOutput(IObjectStore store, ShuffleStore shuffles,
         if (await FindAddedAsync(task, cancellationToken) is { } finished)
             return new TaskReport(Bytes: finished.Sum(f => f.Size));
         var watch = Stopwatch.StartNew();
-        var from = plan.ResultTasks(new JobRun(task.JobId, task.Run)).ToList();
-        var segments = new IReadOnlyList<ShuffleSegment>[from.Count];
-        await ParallelAsync(from.Count, async i => segments[i] = await shuffles.ReadIndexAsync(from[i], cancellationToken), cancellationToken);
-        var share = OutputLayout.Deal(segments.SelectMany(s => s), plan.Stages[task.Stage].Partitions)[task.Index];
+        var share = await ShareOfAsync(plan, task, cancellationToken);
         var added = new List<DeltaAdd>();
         var spilled = 0L;
         foreach (var piece in share)
@@ -68,10 +67,23 @@ public sealed class PartitionedOutput(IObjectStore store, ShuffleStore shuffles,
     internal async Task<IReadOnlyList<DeltaAdd>> AddedAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken)
     {
         var last = new BatchTaskRef(run.JobId, run.Run, plan.Stages.Count - 1, 0, 0, plan.Stages[^1].Title);
-        var added = new List<DeltaAdd>();
-        for (var i = 0; i < plan.Stages[^1].Partitions; i++)
-            added.AddRange(await FindAddedAsync(last with { Index = i }, cancellationToken) ?? throw new StorageException($"The list of files that {last with { Index = i }} wrote no longer exists. Submit the job again."));
-        return added;
+        var added = await Concurrent.SelectAsync(
+            [.. Enumerable.Range(0, plan.Stages[^1].Partitions).Select(index => last with { Index = index })],
+            async task => await FindAddedAsync(task, cancellationToken)
+                ?? throw new StorageException($"The list of files that {task} wrote no longer exists. Submit the job again."),
+            cancellationToken);
+        return [.. added.SelectMany(own => own)];
+    }
+
+    // A large result is clustered by partition already, so each task takes all rows of a few writers, and not a sliver of each.
+    private async Task<IReadOnlyList<OutputPiece>> ShareOfAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct)
+    {
+        var (stage, writers) = (plan.Graph[task.Stage], plan.ResultTasks(task.JobRun).ToList());
+        var isShared = stage.Kind == StageKind.SharedWrite;
+        var (first, count) = isShared ? TaskPacking.ShareOf(writers.Count, task.Index, stage.Partitions) : (0, writers.Count);
+        var indexes = await Concurrent.SelectAsync(writers.GetRange(first, count), writer => shuffles.ReadIndexAsync(writer, ct), ct);
+        var segments = indexes.SelectMany(index => index);
+        return isShared ? OutputLayout.Deal(segments, 1)[0] : OutputLayout.Deal(segments, stage.Partitions)[task.Index];
     }
 
     private async Task<IReadOnlyList<DeltaAdd>?> FindAddedAsync(BatchTaskRef task, CancellationToken cancellationToken) =>
@@ -90,7 +102,7 @@ public sealed class PartitionedOutput(IObjectStore store, ShuffleStore shuffles,
         {
             var values = DeltaPartition.ValuesOf(f.Partition, output.PartitionBy);
             var folders = PartitionFolders.Of(store, output.Dataset, values);
-            return (BatchFiles.Published(output, run, (task.Index * NumbersPerTask) + before + i, folders),
+            return (BatchFiles.Published(output, run, ((long)task.Index * NumbersPerTask) + before + i, folders),
                 (Func<Stream>?)(() => PortableFile.OpenRead(f.Path)), values);
         })], cancellationToken), spilled);
 

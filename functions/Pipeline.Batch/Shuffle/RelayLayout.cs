@@ -41,10 +41,17 @@ internal sealed record RelayLayout(int Partitions, IReadOnlyList<RelayTask> Task
         var fanOut = (int)Math.Clamp(Math.Ceiling((double)total / stage.Partitions / taskBytes), 1, MaxSegments);
         var wasUnderestimated = total / stage.Partitions > 2 * Math.Max(taskBytes, TaskPacking.LargestShare);
         var hasManyWriters = inputs.Sum(input => input.Bytes.Count(task => task.Any(bytes => bytes > 0))) > MaxSegments;
-        if (!(stage.HasTwoLevels && fanOut > 1) && !wasUnderestimated && !hasManyWriters) return null;
+        // The ranges of an order were fixed when the job was planned, and each needs a partition of its own.
+        if (stage.Block.Shuffled is [{ Ranges: > 0 and var ranges }]) fanOut = (ranges + stage.Partitions - 1) / stage.Partitions;
+        if (!(stage.HasTwoLevels && fanOut > 1) && !wasUnderestimated && !hasManyWriters && !HasHotKey()) return null;
         var tasks = inputs.SelectMany(input =>
             Enumerable.Range(0, stage.Partitions).SelectMany(partition => Cut(input.Stage, partition, input.Bytes, taskBytes)));
         return new RelayLayout(stage.Partitions * fanOut, [.. tasks]);
+
+        // Writers that skip their partial aggregation leave all rows of a frequent key. The second level merges them.
+        bool HasHotKey() => stage.Block.Shuffled.Zip(inputs).Any(input => input.First.MayBeUnaggregated
+            && Enumerable.Range(0, stage.Partitions).Max(partition => input.Second.Bytes.Sum(task => task[partition]))
+                > 2 * Math.Max(taskBytes, total / stage.Partitions));
     }
 
     /// <summary>The numbers of the tasks that read a partition of a stage's first level, in the order of its rows.</summary>

@@ -60,6 +60,20 @@ internal sealed record RewriteStage : Stage
     public override IEnumerable<int> Dependencies(BatchPlan plan, int index) => plan.ResultStages;
 }
 
+/// <summary>For ALTER TABLE: each task converts some files to the new columns. See <see cref="TableConverter"/>.</summary>
+internal sealed record ConvertStage : Stage
+{
+    public ConvertStage(BatchStage stored) : base(stored, StageKind.Convert)
+    {
+    }
+
+    public ConvertStage() : this(Stored("convert", 1))
+    {
+    }
+
+    public override bool NeedsLayout => true;
+}
+
 /// <summary>For OPTIMIZE: each task sorts some files of a clustered table into a run.</summary>
 internal sealed record SortRunsStage : Stage
 {

@@ -13,6 +13,18 @@ internal enum StageKind
     Rewrite = 7,
     SortRuns = 8,
     Compact = 9,
+    Convert = 10,
+
+    // Earlier versions would run these three like the plain stage, and lose rows or their order. They reject the numbers instead.
+
+    /// <summary>A scan of remote files that may have <see cref="StageBundles"/>.</summary>
+    BundledScan = 11,
+
+    /// <summary>A reduce stage whose partitions are the ranges of an order, which its tasks keep.</summary>
+    RangeReduce = 12,
+
+    /// <summary>A write stage whose tasks each read only some of the tasks before them.</summary>
+    SharedWrite = 13,
 }
 
 /// <summary>A stage of a plan: tasks that do the same with different rows.</summary>
@@ -42,6 +54,10 @@ internal abstract record Stage : BatchStage
         StageKind.Rewrite => new RewriteStage(stored),
         StageKind.SortRuns => new SortRunsStage(stored),
         StageKind.Compact => new CompactStage(stored),
+        StageKind.Convert => new ConvertStage(stored),
+        StageKind.BundledScan => new ScanStage(stored) { Kind = StageKind.BundledScan },
+        StageKind.RangeReduce => new ReduceStage(stored) { Kind = StageKind.RangeReduce },
+        StageKind.SharedWrite => new WriteStage(stored) { Kind = StageKind.SharedWrite },
         var kind => throw new NotSupportedException($"Stage '{stored.Title}' is of kind {kind}, which needs a newer version of the app."),
     };
 

@@ -25,11 +25,12 @@ internal sealed record StageBundles(IReadOnlyList<BatchTask> Bundles)
     public static int ProbesOf(BatchPlan plan, int index)
     {
         // The files of a result must not depend on timing.
-        if (plan.Cores == 0 || plan.Options.ShufflePartitions is not null || plan.MakesResult(plan.Graph[index])) return 0;
+        if (plan.Probes == 0 || plan.Options.ShufflePartitions is not null || plan.MakesResult(plan.Graph[index])) return 0;
+        if (plan.RemoteBundles is not null) return plan.Graph[index].Kind == StageKind.BundledScan ? plan.Probes : 0;
         return plan.Graph[index] switch
         {
-            ScanStage { Pieces: 0, Block.EnoughRows: null } => plan.Cores,
-            ReduceStage { Pieces: 0 } when plan.Graph[index - 1].MayStay => plan.Cores,
+            ScanStage { Pieces: 0, Block.EnoughRows: null } => plan.Probes,
+            ReduceStage { Pieces: 0 } when plan.Graph[index - 1].MayStay => plan.Probes,
             _ => 0,
         };
     }
@@ -42,22 +43,23 @@ internal sealed record StageBundles(IReadOnlyList<BatchTask> Bundles)
     public static int ScanOf(BatchPlan plan, int index) => plan.ReadsInPlace(index) ? index - 1 : index;
 
     /// <summary>How many splits like a probe's fit in the time of a bundle, and in the memory and disk that one split may need.</summary>
-    public static int Capacity(BatchTask split, TaskReport probe, BatchOptions options)
+    public static int Capacity(BatchTask split, TaskReport probe, BatchOptions options, long maxFetched = 0)
     {
         var taskSize = options.TaskSize ?? TaskPacking.LargestShare;
-        if (!probe.IsInPlace || probe.IsDivided || probe.BytesSpilled > 0 || split.Bytes > taskSize) return 1;
+        if (probe.IsDivided || probe.BytesSpilled > 0 || split.Bytes > taskSize) return 1;
         var byTime = TargetMilliseconds / Math.Max(1, probe.Milliseconds);
         var byDisk = taskSize / Math.Max(1, probe.Bytes);
         var byGroups = split.Rows / Math.Max(1, probe.Rows);
-        return (int)Math.Clamp(Math.Min(byTime, Math.Min(byDisk, byGroups)), 1, MaxSplits);
+        var byFetching = probe.IsInPlace ? MaxSplits : maxFetched / Math.Max(1, split.Bytes);
+        return (int)Math.Clamp(Math.Min(Math.Min(byTime, byFetching), Math.Min(byDisk, byGroups)), 1, MaxSplits);
     }
 
     /// <summary>How many splits a task stands for. Bundles are cut between any row groups, so each counts an even share.</summary>
     public static int SplitsIn(BatchPlan plan, BatchTaskRef task)
     {
         var stage = plan.Graph[task.Stage];
-        if (stage.Unbundled is not { } all || task.Index < plan.Cores) return 1;
-        return TaskPacking.ShareOf(all - plan.Cores, task.Index - plan.Cores, stage.TaskCount - plan.Cores).Count;
+        if (stage.Unbundled is not { } all || task.Index < plan.Probes) return 1;
+        return TaskPacking.ShareOf(all - plan.Probes, task.Index - plan.Probes, stage.TaskCount - plan.Probes).Count;
     }
 
     /// <summary>The plan with these bundles as tasks of a stage.</summary>
@@ -67,7 +69,7 @@ internal sealed record StageBundles(IReadOnlyList<BatchTask> Bundles)
         List<BatchStage> stages = [.. plan.Stages];
         var scan = ScanOf(plan, index);
         var splits = stages[scan].Tasks;
-        List<BatchTask> tasks = [.. splits.Take(plan.Cores), .. Bundles];
+        List<BatchTask> tasks = [.. splits.Take(plan.Probes), .. Bundles];
         stages[scan] = stages[scan] with { Tasks = tasks, Unpruned = stages[scan].Unpruned ?? splits.Count };
         stages[index] = stages[index] with { Unbundled = splits.Count, Shares = stages[index].Shares?.Take(tasks.Count).ToList() };
         return plan with { Stages = stages };

@@ -68,7 +68,8 @@ internal sealed class StagePlanner(
         var last = block.Shuffled.Where(table => mayBroadcast && CanStay(table, block)).MaxBy(table => table.MaxBytes);
         foreach (var table in block.Shuffled.OrderBy(table => table == last)) await AddAsync(table.Read.Table, cancellationToken);
         if (last is not null) _stages[^1] = _stages[^1] with { MayStay = true };
-        _stages.Add(new ReduceStage(Title("reduce"), block));
+        _stages.Add(block.Shuffled is [{ Ranges: > 0 }]
+            ? new ReduceStage(Title("sort"), block) { Kind = StageKind.RangeReduce } : new ReduceStage(Title("reduce"), block));
     }
 
     private bool CanStay(ShuffledTable table, ScanBlock reader) => table.Sliceable.Count > 0 && _shuffles[table.Read.Table].Count() == 1
@@ -86,6 +87,7 @@ internal sealed class StagePlanner(
             var wanted = options.ShufflePartitions ?? Math.Max(
                 _stages.Where(stage => writers.Contains(stage.Name)).Sum(stage => stage.Tasks.Count) / WritersPerPartition,
                 PartitionsFor(reader.Shuffled.Sum(BytesOf)));
+            if (reader.Shuffled is [{ Ranges: > 0 and var ranges }]) wanted = ranges;
             var related = groups.FindAll(group => group.Stages.Overlaps(writers));
             groups.RemoveAll(related.Contains);
             groups.Add(([.. writers, .. related.SelectMany(group => group.Stages)],

@@ -8,6 +8,8 @@ internal static class StatementStages
         plan = plan with { Statement = query.Statement };
         if (plan.Target is OptimizeTarget)
             return plan with { Stages = plan.Statement!.Command!.Sorts ? [new SortRunsStage(), new CompactStage()] : [new CompactStage()] };
+        if (plan.Statement?.Command is { } command && TableConverter.IsNeeded(command, plan.Options))
+            return plan with { Stages = [new ConvertStage()] };
         if (plan.Target is not ChangeTarget || (plan.Stages.Count == 0 && IsSmall(plan, query))) return plan;
         Stage[] added = plan.StatesAreResult ? [new RewriteStage()] : [new ResultStage(), new RewriteStage()];
         return plan with { Stages = [.. plan.Stages, .. added], StatesAreResult = true };

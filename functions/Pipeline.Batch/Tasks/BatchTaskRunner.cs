@@ -31,6 +31,8 @@ public sealed class BatchTaskRunner
     /// <summary>Writes to tables.</summary>
     internal BatchPublisher Publisher => _publisher;
 
+    private TableConverter Converter => field ??= new(_publisher.Datasets, _publisher.Tables);
+
     /// <summary>Decides what the tasks of a stage read.</summary>
     /// <returns>How many these are.</returns>
     public async Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken) =>
@@ -45,6 +47,8 @@ public sealed class BatchTaskRunner
                 return new StageLayout(await _publisher.Changes.LayOutAsync(plan, stage.JobRun, cancellationToken));
             case SortRunsStage or CompactStage:
                 return new StageLayout(await _publisher.Optimizer.LayOutAsync(plan, stage, cancellationToken));
+            case ConvertStage:
+                return new StageLayout(await Converter.LayOutAsync(plan, stage.JobRun, cancellationToken));
             case ScanStage { Block.RuntimeFilters.Count: > 0 }:
                 var tasks = await _pruner.PruneAsync(plan, stage, cancellationToken);
                 plan = await _layouts.KeepAsync(plan, stage, tasks, cancellationToken);
@@ -73,6 +77,7 @@ public sealed class BatchTaskRunner
             WriteStage => _partitioned.WriteAsync(plan, task, cancellationToken),
             RewriteStage => _publisher.Changes.RunTaskAsync(plan, task, cancellationToken),
             SortRunsStage or CompactStage => _publisher.Optimizer.RunTaskAsync(plan, task, cancellationToken),
+            ConvertStage => Converter.RunTaskAsync(plan, task, cancellationToken),
             var stage => throw new NotSupportedException($"There are no tasks for a {stage.GetType().Name}."),
         },
         cancellationToken);

@@ -13,7 +13,8 @@ internal sealed class QueryTasks(
     {
         try
         {
-            return await EmitOwnQueryAsync(plan, task, stage, ct);
+            return await (stage.Block.Unaggregated is { } rows
+                ? EmitStatesOrRowsAsync(plan, task, stage, rows, ct) : EmitOwnQueryAsync(plan, task, stage, ct));
         }
         catch (SqlMemoryException e) when (!e.MayHeal)
         {
@@ -82,7 +83,8 @@ internal sealed class QueryTasks(
         var (relay, partitions) = (stage.Relays!.Tasks[task.Index], stage.Relays.Partitions);
         var source = (QueryStage)plan.Graph[relay.Stage];
         var table = source.Shuffle!.Table with { Names = [source.Relation] };
-        var rows = table.HasOrder && source is BlockStage states ? states.Block.MergeSql : $"SELECT * FROM {source.Relation}";
+        var rows = source is BlockStage { Block: var block } && (table.HasOrder || table.MayBeUnaggregated)
+            ? block.MergeSql : $"SELECT * FROM {source.Relation}";
         return writer.WriteShuffleAsync(
             plan, task, [], input => inputs.AddRelayedAsync(input, plan, task, relay, table, ct),
             (session, folder) => PartitionAsync(
@@ -151,6 +153,27 @@ internal sealed class QueryTasks(
 
     private Task<TaskReport> EmitOwnQueryAsync(BatchPlan plan, BatchTaskRef task, QueryStage stage, CancellationToken ct) =>
         EmitAsync(plan, task, stage.Query, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, ct), ct, stage.IsRandom);
+
+    // A partial aggregation that does not reduce only costs time, so the task looks at its first keys.
+    private Task<TaskReport> EmitStatesOrRowsAsync(
+        BatchPlan plan, BatchTaskRef task, BlockStage stage, UnaggregatedRows rows, CancellationToken ct)
+    {
+        var ((table, partitions), split) = (stage.Shuffle!, stage.Tasks[task.Index]);
+        return writer.WriteShuffleAsync(
+            plan, task, split.Files, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, ct),
+            async (session, folder) =>
+            {
+                var skips = await session.RunAsync(
+                    rows.SampleSql,
+                    sample => sample.Read() && UnaggregatedRows.AreBetter(sample.GetInt64(0), sample.GetInt64(1), split.Rows),
+                    ct);
+                var sql = skips ? rows.Sql : stage.Query;
+                return await PartitionAsync(
+                    session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, stage.IsRandom,
+                    ct);
+            },
+            ct);
+    }
 
     // Writes a task's rows as the next stage reads them: range-partitioned, hash-partitioned, as a state, or as a part of the result.
     private Task<TaskReport> EmitAsync(

@@ -48,18 +48,19 @@ internal sealed class LogicalPlan
 
     /// <summary>Prunes columns, adds exchanges and cuts the plan into stages. It can be called once.</summary>
     /// <param name="sizes">The sizes of the tables.</param>
-    /// <param name="types">The types of the result, as DuckDB gives them for the query as it was written; null to trust the plan's.</param>
+    /// <param name="result">The columns of the result, as DuckDB gives them for the query as it was written.</param>
     /// <param name="isRandom">Whether the query has random values or a sample.</param>
     /// <exception cref="CannotSplitException">The query must run in one task.</exception>
-    public SplitQuery Split(TableSizes sizes, IReadOnlyList<string>? types, bool isRandom = false)
+    public SplitQuery Split(TableSizes sizes, IReadOnlyList<ColumnSchema> result, bool isRandom)
     {
         // DuckDB gives an untyped NULL a type only in a subquery.
-        var expected = types?.Select(type => type.Replace("\"NULL\"", "INTEGER", StringComparison.Ordinal));
-        if (expected?.SequenceEqual(_root.Columns.Select(column => column.Type)) == false)
+        var expected = result.Select(column => column.Type.Replace("\"NULL\"", "INTEGER", StringComparison.Ordinal));
+        if (!expected.SequenceEqual(_root.Columns.Select(column => column.Type)))
             throw new CannotSplitException("its stages would return other types");
         var (root, kept) = ColumnPruning.Run(isRandom ? WithRandomColumns() : _root, _shared);
         _distributor = new Distributor(_compiler, sizes, kept);
-        return new StageBuilder(_distributor).Build(root);
+        var partitions = root.Columns.Where((_, i) => sizes.OutputPartitions.Contains(result[i].Name, StringComparer.OrdinalIgnoreCase));
+        return new StageBuilder(_distributor).Build(root, [.. partitions]);
     }
 
     private PlanNode WithRandomColumns()

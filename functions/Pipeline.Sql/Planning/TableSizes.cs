@@ -84,6 +84,12 @@ public sealed record TableSizes(IReadOnlyDictionary<string, TableSize> Tables, b
     /// <summary>The max bytes of a broadcast input.</summary>
     internal double BroadcastBytes { get => AlwaysShuffled ? -1 : field > 0 ? field : 2 * TaskBytes; init; }
 
+    /// <summary>The most partitions of a shuffle in one level.</summary>
+    internal int MaxDirectPartitions { get; init; } = int.MaxValue;
+
+    /// <summary>The columns of the result by which its dataset is partitioned.</summary>
+    internal IReadOnlyList<string> OutputPartitions { get; init; } = [];
+
     /// <summary>Sizes for a caller that has none: one table is split, and all others are small.</summary>
     internal static TableSizes Unmeasured(string large) => new(
         new Dictionary<string, TableSize>(StringComparer.OrdinalIgnoreCase) { [large] = s_none with { Bytes = 1L << 30, Tasks = 100 } },

@@ -17,13 +17,12 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
     private async Task<TableChange?> ChangeAsync(DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
     {
         var added = past.Files.Values.Where(file => !latest.Files.ContainsKey(file.Key)).ToList();
-        foreach (var file in added)
+        var stored = await Concurrent.SelectAsync(
+            added, file => store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(past.Dataset, file.Path), ct), ct);
+        if (added.Zip(stored).Any(file => file.Second?.Length != file.First.Size))
         {
-            if ((await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(past.Dataset, file.Path), ct))?.Length != file.Size)
-            {
-                throw new StorageException($"Cannot restore version {past.Version} of dataset '{past.Dataset}': some of its files are no "
-                    + "longer retained. Choose a later version.");
-            }
+            throw new StorageException($"Cannot restore version {past.Version} of dataset '{past.Dataset}': some of its files are no "
+                + "longer retained. Choose a later version.");
         }
 
         var isSameSchema = latest.Metadata.SchemaString == past.Metadata.SchemaString

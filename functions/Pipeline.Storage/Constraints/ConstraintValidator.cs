@@ -13,10 +13,8 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
 {
     private const string NewRows = "new_rows";
     private const string OldRows = "old_rows";
+    private const string Keyed = $"(FROM {NewRows} WHERE COLUMNS(*) IS NOT NULL)";
     private const int ParallelFetches = 8;
-
-    // Files are fetched in groups of about this size, so that a large table fits an instance's disk.
-    private const long GroupBytes = 256L << 20;
 
     /// <summary>Checks that some files pass constraints, beside files that are known to pass them.</summary>
     /// <exception cref="IncompatibleColumnsException">They do not.</exception>
@@ -31,7 +29,9 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
 
         foreach (var key in constraints.Keys)
         {
-            if (await FindDuplicateAsync(key, files, passed, ct) is not { } duplicate) continue;
+            var duplicate = files.Sum(file => file.Size) <= TaskFolder.FetchBytes
+                ? await FindDuplicateAsync(key, files, passed, ct) : await FindDuplicateOfManyAsync(key, files, passed, ct);
+            if (duplicate is null) continue;
             throw Violation(key, $"more than one row has {duplicate}. Remove the duplicates, or use MERGE to update rows by their key.");
         }
     }
@@ -63,7 +63,6 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
     {
         var table = TableOf(NewRows, key.Columns);
         var names = string.Join(", ", key.Columns.Select(SqlText.Name));
-        var keyed = $"(FROM {NewRows} WHERE COLUMNS(*) IS NOT NULL)";
         using var folder = TaskFolder.Create();
         var local = await FetchAsync(table, files, folder, ct);
         IReadOnlyList<bool> mayMatch;
@@ -71,10 +70,9 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
         {
             session.AddTable(table, local);
             session.Confine();
-            if (await FindAsync(session, key, $"{keyed} GROUP BY {names} HAVING count(*) > 1", ct) is { } repeated) return repeated;
+            if (await FindRepeatedAsync(session, key, ct) is { } repeated) return repeated;
             if (passed.Count == 0) return null;
-            var unchanged = table.Columns.Intersect(before.Columns.Select(column => new ColumnSchema(column.Name, column.SqlType)));
-            mayMatch = await KeyFilter.MayMatchAsync(session, keyed, [.. unchanged], passed, ct);
+            mayMatch = await MayMatchAsync(session, table, passed, ct);
         }
 
         foreach (var group in Groups(passed.Where((_, index) => mayMatch[index])))
@@ -88,6 +86,67 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
         }
 
         return null;
+    }
+
+    // The new keys may not fit the disk, so they are hash-partitioned through the store, with the old ones that they may equal.
+    private async Task<string?> FindDuplicateOfManyAsync(
+        KeyConstraint key, IReadOnlyList<DeltaAdd> files, IReadOnlyList<DeltaAdd> passed, CancellationToken ct)
+    {
+        var table = TableOf(NewRows, key.Columns);
+        var share = await ShareOfAsync(table, files.MaxBy(file => file.Size)!, ct);
+        var partitions = (int)(share * files.Concat(passed).Sum(file => file.Size) / TaskFolder.FetchBytes) + 1;
+        await using var spilled = new SpilledRows(catalog.Store, before.Dataset, table.Columns, partitions);
+        var neighbours = new HashSet<DeltaAdd>(ReferenceEqualityComparer.Instance);
+        foreach (var group in Groups(files, share))
+        {
+            if (await SpillAsync(group, areNew: true) is { } repeated) return repeated;
+        }
+
+        foreach (var group in Groups(passed.Where(neighbours.Contains), share)) await SpillAsync(group, areNew: false);
+        await foreach (var session in spilled.ReadAsync(NewRows, ct))
+        {
+            if (await FindRepeatedAsync(session, key, ct) is { } repeated) return repeated;
+        }
+
+        return null;
+
+        // A key that repeats within a group ends the check, so no partition gets many rows of one key.
+        async Task<string?> SpillAsync(List<DeltaAdd> group, bool areNew)
+        {
+            using var folder = TaskFolder.Create();
+            using var session = Open(folder);
+            session.AddTable(table, await FetchAsync(table, group, folder, ct));
+            session.Confine(SpilledRows.FolderIn(folder));
+            if (areNew && await FindRepeatedAsync(session, key, ct) is { } repeated) return repeated;
+            if (areNew && passed.Count > 0)
+            {
+                var mayMatch = await MayMatchAsync(session, table, passed, ct);
+                neighbours.UnionWith(passed.Where((_, index) => mayMatch[index]));
+            }
+
+            await spilled.AddAsync(session, Keyed, folder, ct);
+            return null;
+        }
+    }
+
+    // The part of a file that some columns take. Other files may differ, so it is not trusted below a sixteenth.
+    private async Task<double> ShareOfAsync(TableSchema table, DeltaAdd file, CancellationToken ct)
+    {
+        var footer = file.Footer ?? await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(before.Dataset, file), ct);
+        var bytes = footer.RowGroups.SelectMany(group => footer.Columns.Zip(group.Chunks))
+            .Where(chunk => table.Columns.Any(column => NameScope.Same(column.Name, chunk.First.Name)))
+            .Sum(chunk => chunk.Second.CompressedBytes);
+        return Math.Clamp((double)bytes / Math.Max(1, file.Size), 1.0 / 16, 1);
+    }
+
+    private static Task<string?> FindRepeatedAsync(DuckDbSession session, KeyConstraint key, CancellationToken ct) =>
+        FindAsync(session, key, $"{Keyed} GROUP BY {string.Join(", ", key.Columns.Select(SqlText.Name))} HAVING count(*) > 1", ct);
+
+    private Task<IReadOnlyList<bool>> MayMatchAsync(
+        DuckDbSession session, TableSchema table, IReadOnlyList<DeltaAdd> passed, CancellationToken ct)
+    {
+        var unchanged = table.Columns.Intersect(before.Columns.Select(column => new ColumnSchema(column.Name, column.SqlType)));
+        return KeyFilter.MayMatchAsync(session, Keyed, [.. unchanged], passed, ct);
     }
 
     // The constraint's values in the first of some rows; null if there is none.
@@ -117,10 +176,11 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
         return local;
     }
 
-    private static IEnumerable<List<DeltaAdd>> Groups(IEnumerable<DeltaAdd> files)
+    // Files are fetched in groups, so that a large table fits an instance's disk.
+    private static IEnumerable<List<DeltaAdd>> Groups(IEnumerable<DeltaAdd> files, double share = 1)
     {
         var bytes = 0L;
-        return files.GroupBy(file => (bytes += file.Size) / GroupBytes).Select(group => group.ToList());
+        return files.GroupBy(file => (bytes += (long)(share * file.Size)) / TaskFolder.FetchBytes).Select(group => group.ToList());
     }
 
     private static DuckDbSession Open(TaskFolder folder) => DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });

@@ -6,7 +6,7 @@ namespace Pipeline.Storage;
 
 /// <summary>Writes copies of a table's data files with other types or fewer rows. A copy is not visible until a commit adds it.</summary>
 /// <remarks>A copy's name is derived from its source and its content, so a retried commit reuses it.</remarks>
-internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
+internal sealed class FileRewriter(IObjectStore store, FooterReader footers, SemaphoreSlim? disk = null)
 {
     private const string Table = "file";
 
@@ -14,6 +14,9 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
     private const long MaxPartBytes = 256L << 20;
 
     private readonly ParquetFetcher _fetcher = new(store, footers);
+
+    /// <summary>A rewriter that holds a semaphore while it has a file on the disk.</summary>
+    public FileRewriter Limited(SemaphoreSlim semaphore) => new(store, footers, semaphore);
 
     /// <summary>Converts a file to a schema, keeping the order of its rows.</summary>
     /// <exception cref="DamagedFileException">Its values cannot be read or converted.</exception>
@@ -81,7 +84,8 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
             foreach (var rowGroups in Parts(footer, MaxPartBytes))
             {
                 var slice = new ParquetSlice(file.Container, file.Path, file.ETag, [column.Name], rowGroups);
-                if (!await LosesNanosecondsAsync(slice, column.Type, new ColumnSchema(local.Name, local.Type), ct)) continue;
+                var exactly = new ColumnSchema(local.Name, local.Type);
+                if (!await OnDiskAsync(() => LosesNanosecondsAsync(slice, column.Type, exactly, ct), ct)) continue;
                 throw new DamagedFileException(DatasetUploads.ShownName(file.Path),
                     $"Column '{column.Name}' has nanoseconds, but a timestamp with a time zone holds only microseconds. Round it "
                     + "(in pandas, dt.round('us')), or write it in UTC without a zone (dt.tz_convert(None)), which keeps them.");
@@ -171,24 +175,38 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{file.Key} {file.Size} {file.ModificationTime}\n{content}"));
         var path = DatasetUploads.RewrittenName(DeltaPath.ToObject(dataset, file.Path), Convert.ToHexStringLower(hash)[..12]);
-        if (await store.FindAsync(DatasetFolders.Container, path, ct) is not { } copy)
-        {
-            using var folder = TaskFolder.Create();
-            await using var local = PortableFile.OpenRead(await write(folder));
-            try
-            {
-                copy = await store.WriteAsync(DatasetFolders.Container, path, local, WriteCondition.IfAbsent, ct);
-            }
-            catch (ConditionFailedException)
-            {
-                copy = await store.FindAsync(DatasetFolders.Container, path, ct)
-                    ?? throw new ObjectNotFoundException(DatasetFolders.Container, path);
-            }
-        }
-
+        var copy = await store.FindAsync(DatasetFolders.Container, path, ct) ?? await OnDiskAsync(() => StoreAsync(path, write, ct), ct);
         var described =
             TableCommitter.Describe(dataset, copy, await footers.ReadAsync(copy, ct), file.PartitionValues.Select(p => (p.Key, p.Value)));
         return described with { ModificationTime = file.ModificationTime, Tags = UploadOrigin.TagsOfCopy(file) };
+    }
+
+    private async Task<ObjectInfo> StoreAsync(string path, Func<TaskFolder, Task<string>> write, CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
+        await using var local = PortableFile.OpenRead(await write(folder));
+        try
+        {
+            return await store.WriteAsync(DatasetFolders.Container, path, local, WriteCondition.IfAbsent, ct);
+        }
+        catch (ConditionFailedException)
+        {
+            return await store.FindAsync(DatasetFolders.Container, path, ct)
+                ?? throw new ObjectNotFoundException(DatasetFolders.Container, path);
+        }
+    }
+
+    private async Task<T> OnDiskAsync<T>(Func<Task<T>> work, CancellationToken ct)
+    {
+        if (disk is not null) await disk.WaitAsync(ct);
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            disk?.Release();
+        }
     }
 
     private static async Task<T> ReadingAsync<T>(string path, Func<Task<T>> read)

@@ -6,11 +6,6 @@ namespace Pipeline.Storage;
 /// </summary>
 internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog, FileRewriter rewriter, ColumnDefaults defaults)
 {
-    private const int ParallelFiles = 4;
-
-    // An instance's disk must hold the files that are being converted, and their copies.
-    private const long ParallelBytes = 128L << 20;
-
     /// <summary>The change, with converted files in place of those that do not match the columns that the table will have.</summary>
     public async Task<TableChange> ApplyAsync(
         string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
@@ -23,11 +18,7 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
         // Writers produce the stored types of their own columns, so unless those differ, an unread footer need not be read.
         var mayDiffer = defaults.ForAdded.Count > 0 || (change.Columns is { } own && !schema.Accepts(DeltaTypes.StoredColumns(own)));
         var added = await ConvertAsync(dataset, [.. change.Added.Where(file => mayDiffer || file.Footer is not null)], schema, ct);
-        var removed = change.Removed.Concat(change.Added).Select(file => file.Key).ToHashSet();
-        var isRetyped = before is not null && change.Columns is not null && !schema.Accepts(FileSchema.Stored(before.Columns));
-        var rewrites = isRetyped || change.Repairs || defaults.ForRetained.Count > 0;
-        var retained = rewrites ? before!.Files.Values.Where(file => !removed.Contains(file.Key)).ToList() : [];
-        var rewritten = await ConvertAsync(dataset, retained, SchemaWith(defaults.ForRetained), ct);
+        var rewritten = await ConvertAsync(dataset, Retained(before, change, columns), SchemaWith(defaults.ForRetained), ct);
 
         var converted = added.ToDictionary(pair => pair.Old.Key, pair => pair.New);
         return change with
@@ -37,25 +28,51 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
             Rewritten = rewritten,
         };
 
-        FileSchema SchemaWith(IReadOnlyList<ColumnDefinition> filled) =>
-            new(columns, change.PartitionBy ?? before?.Metadata.PartitionColumns ?? []) { Removal = change.Removal, Defaults = filled };
+        FileSchema SchemaWith(IReadOnlyList<ColumnDefinition> filled) => SchemaOf(before, change, columns, filled);
     }
+
+    /// <summary>The files that stay in the table, but may have to be converted.</summary>
+    public List<DeltaAdd> Retained(DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns)
+    {
+        if (before is null || columns.Any(column => DeltaSchema.Source(column) is not null)) return [];
+        var isRetyped = change.Columns is not null && !SchemaOf(before, change, columns, []).Accepts(FileSchema.Stored(before.Columns));
+        if (!isRetyped && !change.Repairs && defaults.ForRetained.Count == 0) return [];
+        var removed = change.Removed.Concat(change.Added).Select(file => file.Key).ToHashSet();
+        return [.. before.Files.Values.Where(file => !removed.Contains(file.Key))];
+    }
+
+    /// <summary>Converts some of those ahead of the commit, which then finds the copies.</summary>
+    public async Task<List<DeltaAdd>> PrepareAsync(
+        DeltaSnapshot before, TableChange change, IReadOnlyList<DeltaColumn> columns, List<DeltaAdd> files, CancellationToken ct)
+    {
+        var converted = await ConvertAsync(before.Dataset, files, SchemaOf(before, change, columns, defaults.ForRetained), ct);
+        return [.. converted.SelectMany(pair => pair.New)];
+    }
+
+    private static FileSchema SchemaOf(
+        DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, IReadOnlyList<ColumnDefinition> filled) =>
+        new(columns, change.PartitionBy ?? before?.Metadata.PartitionColumns ?? []) { Removal = change.Removal, Defaults = filled };
 
     private async Task<List<(DeltaAdd Old, IReadOnlyList<DeltaAdd> New)>> ConvertAsync(
         string dataset, List<DeltaAdd> files, FileSchema schema, CancellationToken ct)
     {
         var converted = new IReadOnlyList<DeltaAdd>?[files.Count];
-        var parallel = (int)Math.Clamp(ParallelBytes / files.Select(file => file.Size).Append(1).Max(), 1, ParallelFiles);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = ct };
-        await Parallel.ForAsync(0, files.Count, options, async (i, token) =>
+        // Only files that are being converted take disk. Footers, and copies that exist, are read many at a time.
+        using var disk = new SemaphoreSlim(FileParallelism.For(files.Select(file => file.Size), ct).MaxDegreeOfParallelism);
+        var limited = rewriter.Limited(disk);
+        await Concurrent.ForEachAsync(Enumerable.Range(0, files.Count), async i =>
         {
-            var footer = files[i].Footer ?? await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(dataset, files[i]), token);
+            var footer = files[i].Footer ?? await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(dataset, files[i]), ct);
             if (schema.Matches(footer))
                 return;
-            var copies = await rewriter.ConvertAsync(dataset, files[i], footer, schema, token);
-            converted[i] = copies is [var one] ? [await FileOrigin.MoveAsync(store, dataset, one, files[i], token)] : copies;
-            converted[i] = [.. converted[i]!.Select(copy => AddedRows.Like(Clustering.Like(copy, files[i]), files[i]))];
-        });
+            var copies = await limited.ConvertAsync(dataset, files[i], footer, schema, ct);
+            converted[i] = copies is [var one] ? [await FileOrigin.MoveAsync(store, dataset, one, files[i], ct)] : copies;
+            // The footers of a large table do not fit the memory.
+            converted[i] = [.. converted[i]!.Select(copy => AddedRows.Like(Clustering.Like(copy, files[i]), files[i]) with
+            {
+                Footer = files[i].Footer is null ? null : copy.Footer,
+            })];
+        }, ct);
         return [.. files.Zip(converted).Where(pair => pair.Second is not null).Select(pair => (pair.First, pair.Second!))];
     }
 }

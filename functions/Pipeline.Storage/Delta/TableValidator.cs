@@ -6,7 +6,6 @@ namespace Pipeline.Storage;
 internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
 {
     private const string Table = "file";
-    private const int ParallelFiles = 4;
 
     /// <summary>Checks the columns and types of a change.</summary>
     /// <param name="before">The table.</param>
@@ -66,8 +65,7 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
         DeltaSnapshot before, List<ColumnRule> rules, IReadOnlyList<DeltaAdd> files, IReadOnlyList<string> partitionBy,
         CancellationToken ct)
     {
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
-        await Parallel.ForEachAsync(files, options, async (file, token) =>
+        await Parallel.ForEachAsync(files, FileParallelism.For(files.Select(file => file.Size), ct), async (file, token) =>
         {
             var open = rules.FindAll(rule => !(rule.IsNotNull && HasNoNulls(file, rule.Column.Name)));
             if (open.Count > 0 && await FindBrokenAsync(before.Dataset, file, open, partitionBy, token) is { } broken)

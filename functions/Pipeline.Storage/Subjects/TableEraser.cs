@@ -11,7 +11,6 @@ namespace Pipeline.Storage;
 public sealed class TableEraser
 {
     private const int Attempts = 20;
-    private const int ParallelFiles = 4;
 
     private readonly IObjectStore _store;
     private readonly TableCommitter _tables;
@@ -91,7 +90,7 @@ public sealed class TableEraser
         var reachesCreation = false;
         await foreach (var (version, _, actions) in _listing.Log.HistoryAsync(table.Dataset, ct))
         {
-            // A rename starts a new log.
+            // Up to version 1.3, a rename started a new log.
             reachesCreation = version == 0 && !actions.Any(action => action.IsErased || action.CommitInfo?.Operation == "CLONE");
             if (actions.Any(IsVacuumed)) trace = trace with { IsIncomplete = true };
             if (actions.Any(action => action.CommitInfo?.Operation is "UPDATE" or "MERGE" || ColumnRemoval.IsIn(action)))
@@ -138,7 +137,8 @@ public sealed class TableEraser
         var files = snapshot.Files.Where(f => !clean.ContainsKey(f.Object.Path)).ToList();
         var may = await ScanPruner.KeepRowGroupsAsync(sql.Filter, [.. files.Select(f => Statistics(f.Statistics ?? (f.Footer is { } footer ? DeltaStatistics.Write(footer) : null), sql, snapshot.PartitionColumns, f.Partition))], ct);
         var holders = new ConcurrentBag<(DatasetFile, long)>();
-        await Parallel.ForEachAsync(files.Where((_, i) => may[i]), new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct }, async (found, token) =>
+        var options = FileParallelism.For(files.Select(f => f.Object.Length), ct);
+        await Parallel.ForEachAsync(files.Where((_, i) => may[i]), options, async (found, token) =>
         {
             var file = (await _catalog.LoadAsync([found], token))[0];
             var rows = await _files.CountAsync(visible ? file : file with { Deletes = null }, snapshot.Table("t"), sql, token);
@@ -162,7 +162,7 @@ public sealed class TableEraser
         var live = table.Files.Values.ToLookup(f => DeltaPath.ToObject(table.Dataset, f.Path), StringComparer.Ordinal);
         if (holders.Any(h => !live.Contains(h.Object.Path))) return; // Somebody has changed it: look again.
         var (id, added) = (Guid.NewGuid().ToString("n")[..12], new DeltaAdd?[holders.Count]);
-        await Parallel.ForAsync(0, holders.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct }, async (i, token) =>
+        await Parallel.ForAsync(0, holders.Count, FileParallelism.For(holders.Select(h => h.Object.Length), ct), async (i, token) =>
         {
             var (holder, source) = (holders[i], live[holders[i].Object.Path].First());
             var values = table.Metadata.PartitionColumns.Zip(holder.Partition, KeyValuePair.Create);
@@ -178,7 +178,8 @@ public sealed class TableEraser
         var isDone = false;
         await _tables.CommitAsync(table.Dataset, now =>
         {
-            var sources = holders.Select(h => now?.Files.Values.FirstOrDefault(f => DeltaPath.ToObject(table.Dataset, f.Path) == h.Object.Path && f.DeletionVector?.Id == h.Deletes?.Id)).ToList();
+            var current = now?.Files.Values.ToDictionary(f => (DeltaPath.ToObject(table.Dataset, f.Path), f.DeletionVector?.Id));
+            var sources = holders.Select(h => current?.GetValueOrDefault((h.Object.Path, h.Deletes?.Id))).ToList();
             isDone = sources.TrueForAll(s => s is not null);
             return isDone ? new TableChange("DELETE") { Removed = [.. sources.Select(s => s!)], Added = [.. added.OfType<DeltaAdd>()] } : null;
         }, ct);

@@ -54,7 +54,9 @@ internal sealed class SplitRunner(
         // The first partition is split where the query allows it, by one table and then by another.
         var sliceable = block.Shuffled.SelectMany(t => t.Sliceable).ToList();
         var sliced = sliceable.Count == 0 ? null : sliceable[_files % sliceable.Count];
-        foreach (var (partition, slice) in block.Shuffled.Count == 0 ? [] : Enumerable.Range(0, Partitions).SelectMany<int, (int, int?)>(p => p == 0 && sliced is not null ? [(p, 0), (p, 1)] : [(p, null)]))
+        var shares = Enumerable.Range(0, block.Shuffled.Count == 0 ? 0 : PartitionsOf(block.Shuffled[0]))
+            .SelectMany<int, (int, int?)>(p => p == 0 && sliced is not null ? [(p, 0), (p, 1)] : [(p, null)]);
+        foreach (var (partition, slice) in shares)
         {
             partials.Add(await WriteAsync(block.PartialSql, block.Columns, s =>
             {
@@ -73,7 +75,9 @@ internal sealed class SplitRunner(
         var table = block.Large.Table;
         foreach (var part in block.Shuffled.Count > 0 ? [] : table == large ? parts : [.. files[table].Select(f => new[] { f })])
         {
-            partials.Add(await WriteAsync(block.PartialSql, block.Columns, s =>
+            // Every other task skips its partial aggregation, if it can.
+            var sql = partials.Count % 2 == 0 && block.Unaggregated is { } rows ? rows.Sql : block.PartialSql;
+            partials.Add(await WriteAsync(sql, block.Columns, s =>
             {
                 s.AddTable(Pruned(block.Large), [.. part.Select(f => new ParquetFile(f))]);
                 AddInputs(s, split, block.Inputs);
@@ -96,6 +100,8 @@ internal sealed class SplitRunner(
         _made[block.Name] = partials;
     }
 
+    private int PartitionsOf(ShuffledTable table) => table.Ranges > 0 ? table.Ranges : Partitions;
+
     // What tasks deal out.
     private void Deal(DuckDbSession session, SplitQuery split, IReadOnlyList<ShuffledTable> shuffled)
     {
@@ -103,7 +109,7 @@ internal sealed class SplitRunner(
         {
             AddInputs(session, split, [table.Read.Table]);
             session.Execute(
-                $"CREATE OR REPLACE TEMP TABLE dealt{i} AS {table.Deal(Partitions, rows: $"SELECT * FROM {table.Read.Table}")}");
+                $"CREATE OR REPLACE TEMP TABLE dealt{i} AS {table.Deal(PartitionsOf(table), rows: $"SELECT * FROM {table.Read.Table}")}");
         }
     }
 

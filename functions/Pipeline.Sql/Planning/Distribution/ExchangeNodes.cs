@@ -9,6 +9,9 @@ internal sealed record ExchangeNode(PlanNode Input, int Tasks, IReadOnlyList<Has
     /// <summary>Whether several operators read it, so that it must have the rows for all of them and is computed once.</summary>
     public bool IsShared { get; init; }
 
+    /// <summary>If its one key is the number of a range in an order, how many of those there are; otherwise 0.</summary>
+    public int Ranges { get; init; }
+
     /// <summary>The form of its rows, if they are states of aggregates.</summary>
     public PartialStates? States { get; init; }
 }

@@ -28,7 +28,7 @@ internal sealed class QuantileRule(Distributor distributor, AggregateNode aggreg
                 continue;
             }
 
-            if (IsQuantile(parsed) || !AggregateRule.IgnoresOrder(parsed)) return null;
+            if (IsQuantile(parsed) || !(AggregateRule.IgnoresOrder(parsed) || parsed.Name == "approx_count_distinct")) return null;
             _calls.Add(call);
             items.Add(Assignment.Keep(call.Column));
         }

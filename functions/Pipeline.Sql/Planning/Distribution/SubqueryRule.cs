@@ -10,6 +10,7 @@ internal sealed class SubqueryRule(Distributor distributor)
     private const string Fits = "a subquery fits in one task";
 
     private readonly JoinRule _joins = new(distributor);
+    private readonly BloomFilterRule _bloom = new(distributor);
 
     private Exchanges Exchanges => distributor.Exchanges;
 
@@ -57,9 +58,10 @@ internal sealed class SubqueryRule(Distributor distributor)
             _joins.PartitionLeft(outer.IsSingle && apply.IsSemiJoin ? _joins.AsFilterSource(outer, rows) : outer, keys);
         if (apply.IsSemiJoin)
         {
-            var matching = _joins.PartitionRight(partitioned, distinct, used).Plan;
-            AddFilters(partitioned.Plan, matching, keys, bothWays: true);
-            return (partitioned, matching);
+            var matching = _joins.PartitionRight(partitioned, distinct, used);
+            AddFilters(partitioned.Plan, matching.Plan, keys, bothWays: true);
+            matching = _bloom.Apply(partitioned, matching);
+            return (_bloom.Apply(matching, partitioned), matching.Plan);
         }
 
         // Whether the subquery has a null, or any row at all, matters to every partition: each gets one row of either kind.
@@ -98,7 +100,7 @@ internal sealed class SubqueryRule(Distributor distributor)
             else
             {
                 (outer, shuffledOn) = _joins.PartitionLeft(outer.IsSingle ? _joins.AsFilterSource(outer, rows) : outer, keys);
-                result = _joins.PartitionRight(outer, rows, shuffledOn).Plan;
+                result = _bloom.Apply(outer, _joins.PartitionRight(outer, rows, shuffledOn)).Plan;
             }
 
             AddFilters(outer.Plan, result, keys, bothWays: false);

@@ -42,6 +42,10 @@ public sealed record ScanBlock(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal long? EnoughRows { get; init; }
 
+    /// <summary>Another form of <see cref="PartialSql"/> for tasks whose keys hardly repeat; null if there is none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal UnaggregatedRows? Unaggregated { get; init; }
+
     /// <summary>What prunes the files of <see cref="Large"/> once earlier stages have run.</summary>
     [JsonInclude]
     internal IReadOnlyList<RuntimeFilter> RuntimeFilters { get; init; } = [];

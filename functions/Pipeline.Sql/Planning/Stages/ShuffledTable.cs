@@ -31,6 +31,14 @@ public sealed record ShuffledTable(IReadOnlyList<string> Names, TableRead Read, 
     [JsonInclude]
     internal string? ComputedHash { get; init; }
 
+    /// <summary>If rows are partitioned by ranges of an order, the number of those, which stands for the hash; otherwise 0.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Ranges { get; init; }
+
+    /// <summary>Whether its writers have <see cref="ScanBlock.Unaggregated"/>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool MayBeUnaggregated { get; init; }
+
     /// <summary>What people call the key.</summary>
     public string Title { get; init; } = Key;
 

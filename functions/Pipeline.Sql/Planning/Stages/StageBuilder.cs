@@ -23,11 +23,14 @@ internal sealed class StageBuilder(Distributor distributor)
     private Exchanges Exchanges => distributor.Exchanges;
 
     /// <summary>The stages of a logical plan.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="partitionBy">The columns by which its result is partitioned when it is written.</param>
     /// <exception cref="CannotSplitException">There would be only one, or rows cannot be stored between them.</exception>
-    public SplitQuery Build(PlanNode plan)
+    public SplitQuery Build(PlanNode plan, IReadOnlyList<PlanColumn> partitionBy)
     {
         var names = plan.Columns.Select((_, i) => SplitNames.Column(i)).ToList();
         var (rows, sorted) = PlaceResult(plan);
+        if (sorted is null) rows = new LargeSortRule(distributor).Cluster(rows, partitionBy);
         var parts = rows.IsSingle ? [] : rows.Fragments.Select(AsResultPart).ToList();
         foreach (var part in parts) _byNode[part] = Add(part, new StageWriter(this, part.Input, part.Tasks), isResult: true);
         var final = new StageWriter(this, rows.IsSingle ? rows.Plan : SetNode.Concat(parts), 0);
@@ -61,6 +64,7 @@ internal sealed class StageBuilder(Distributor distributor)
         var hasPlaces = sort.Keys.SelectMany(key => key.Value.Columns).All(column => Ordering.HasPlace(column.Type));
         if (input.IsSingle || !hasPlaces || (input.Fragments.Count > 1 && Exchanges.FitsOneTask(input)))
             return (distributor.PlaceSort(sort, input), null);
+        if (new LargeSortRule(distributor).TryPlace(input, sort.Keys) is { } ranges) return (ranges, null);
         if (input.Fragments.Count > 1) input = Exchanges.Hash(input, Exchanges.KeysOf(input.Plan.Columns.Select(SqlExpr.Of)));
         sort = sort with { Input = new ExchangeNode(input.Plan, input.Tasks, []) };
         return (new Placement(sort), Exchanges.Sizes.MayShuffle && Exchanges.FitsOneTask(input) ? null : sort);
@@ -85,8 +89,13 @@ internal sealed class StageBuilder(Distributor distributor)
             throw new CannotSplitException($"an intermediate result has type {unfit.Type}, which Parquet cannot store");
         var sql = stage.Write(names);
         var stored = exchange.Columns.Zip(names).ToDictionary();
-        var hash = exchange.Keys.Count == 0 ? null
-            : $"hash({string.Join(", ", exchange.Keys.Select(key => key.Sql.Print(c => stored[c])))})";
+        var keys = string.Join(", ", exchange.Keys.Select(key => key.Sql.Print(column => stored[column])));
+        var hash = exchange switch
+        {
+            { Keys: [] } => null,
+            { Ranges: > 0 } => keys,
+            _ => $"hash({keys})",
+        };
         var identity = $"{exchange.Tasks > 0} {hash} {string.Join(' ', stage.RuntimeFilters)} {sql}";
         // Two subqueries with the same SQL draw random values of their own.
         if (stage.IsRandom) identity += $" {SqlText.Number(_bySql.Count)}";
@@ -111,11 +120,13 @@ internal sealed class StageBuilder(Distributor distributor)
             ComputedHash = hash,
             Title = string.Join(", ", exchange.Keys.Select(key => key.Title)),
             HasOrder = exchange.States is not null,
+            Ranges = exchange.Ranges,
+            MayBeUnaggregated = _blocks.Find(block => block.Name == stage)?.Unaggregated is not null,
             MaxBytes = (long)Math.Min(Exchanges.Estimator.MaxBytes(exchange), 1e18),
         };
     }
 
-    private static ScanBlock Block(string name, string sql, List<ColumnSchema> columns, ExchangeNode exchange, StageWriter stage)
+    private ScanBlock Block(string name, string sql, List<ColumnSchema> columns, ExchangeNode exchange, StageWriter stage)
     {
         var names = columns.ConvertAll(column => column.Name);
         var all = $"SELECT {string.Join(", ", names)} FROM {name}";
@@ -136,6 +147,7 @@ internal sealed class StageBuilder(Distributor distributor)
             Shuffled = shuffled,
             RuntimeFilters = stage.RuntimeFilters,
             IsRandom = stage.IsRandom,
+            Unaggregated = stage.Inputs.Count == 0 ? new PartialAggregationBypass(this).Write(exchange, names) : null,
             EnoughRows = exchange is { Keys: [], Input: SortNode { IsPartial: true, Keys: [] } limit } ? limit.Top : null,
         };
 

@@ -18,6 +18,34 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
         Gen.Select(ShuffleTables.Any, WholeTableQueryGen.Query.Array[12])
             .SampleAsync(30, output, c => CheckAsync(c.Item1, c.Item2), TestTier.IsLong ? _coverage.Missing : null);
 
+    [Fact]
+    public Task Plan_SortOfMoreThanOneLevelHolds_KeepsTheOrderOverItsRanges() =>
+        Gen.Select(ShuffleTables.Any, Gen.Int)
+            .SampleAsync(TestTier.Count(6, 60), output, c => CheckSortAsync(c.Item1, new Random(c.Item2)));
+
+    private static async Task CheckSortAsync(ShuffleTables tables, Random random)
+    {
+        using var folder = new TemporaryFolder();
+        using var session = DuckDbSession.Open();
+        var runner = new SplitRunner(folder.Path, tables.Schemas, tables.Write(session, folder.Path), session);
+        var sizes = new TableSizes(tables.Schemas.ToDictionary(table => table.Name, table => Size(table) with { Tasks = 3 }), false)
+        {
+            TaskBytes = TaskBytes,
+            MaxDirectPartitions = 2,
+        };
+        string[] directions = ["ASC", "DESC", "ASC NULLS FIRST", "DESC NULLS FIRST"];
+        var keys = tables.Schemas[0].Columns.Where(column => column.Type is not ("DOUBLE" or "FLOAT")).Select(column => column.Name)
+            .OrderBy(_ => random.Next()).Take(1 + random.Next(3)).ToList();
+        var rows = random.Next(3) == 0 ? "(FROM a UNION ALL FROM a)" : "a";
+        var sql = $"SELECT {string.Join(", ", keys)} FROM {rows}"
+            + $" ORDER BY {string.Join(", ", keys.Select(key => $"{key} {directions[random.Next(directions.Length)]}"))}";
+
+        var plan = await new QueryPlanner().PlanAsync(sql, tables.Schemas, "a", default, _ => Task.FromResult(sizes));
+
+        Assert.True(plan.Split?.Blocks[^1].Shuffled is [{ Ranges: > 0 }], $"{sql}: {plan.Reason}");
+        RowSets.AssertSame(await runner.AloneAsync(plan), await runner.SplitAsync(plan, "", [], mergeWidth: null), inOrder: true);
+    }
+
     private async Task CheckAsync(ShuffleTables tables, GeneratedQuery[] queries)
     {
         using var folder = new TemporaryFolder();

@@ -1,6 +1,4 @@
-using Pipeline.Storage;
-
-namespace Pipeline.Batch;
+namespace Pipeline.Storage;
 
 /// <summary>Some bytes and then files, one behind the other.</summary>
 internal sealed class JoinedFiles(ReadOnlyMemory<byte> head, IReadOnlyList<string> files) : ForwardStream

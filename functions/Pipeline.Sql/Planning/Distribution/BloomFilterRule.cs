@@ -1,0 +1,72 @@
+using System.Numerics;
+
+namespace Pipeline.Sql;
+
+/// <summary>
+/// Drops rows from the large side of a shuffled join before they are shuffled, by a Bloom filter of the keys of its small, filtered side.
+/// </summary>
+/// <remarks>The filter is a list of words, in one of which a key sets two bits. With more keys than expected, more rows pass.</remarks>
+internal sealed class BloomFilterRule(Distributor distributor)
+{
+    /// <summary>The title of a column with a filter.</summary>
+    public const string Title = "Bloom filter of join keys";
+
+    // About one row in sixty without a match passes.
+    private const int KeysPerWord = 4;
+    private const int MinWords = 1 << 10;
+    private const int MaxWords = 1 << 20;
+
+    // The filter costs two more stages, and a probe for each row.
+    private const int MinRatio = 4;
+
+    private ExpressionCompiler Compiler => distributor.Compiler;
+
+    private Exchanges Exchanges => distributor.Exchanges;
+
+    /// <summary>The target without most rows whose keys the source lacks, if that pays. Both are hash-partitioned alike.</summary>
+    public Placement Apply(Placement source, Placement target)
+    {
+        if (source.Plan is not ExchangeNode { Tasks: > 0, Keys: [_, ..] } small
+            || target.Plan is not ExchangeNode { Tasks: > 1, Keys: [_, ..], IsShared: false, States: null } large
+            || !distributor.Filters.IsSelective(small))
+            return target;
+        var keys = Exchanges.Estimator.Rows(small);
+        if (keys > 2.0 * KeysPerWord * MaxWords || Exchanges.Estimator.Rows(large) < MinRatio * keys) return target;
+
+        var words = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(keys / KeysPerWord, MinWords, MaxWords));
+        var filter = Build(new Placement(small, source.Tasks), small.Keys, words);
+        // Duplicates are removed from fewer rows, too.
+        var input = large.Input is DistinctNode { IsPartial: true, On: [] } distinct
+            ? distinct with { Input = Probe(distinct.Input, large.Keys, filter, words) } : Probe(large.Input, large.Keys, filter, words);
+        return new Placement(large with { Input = input }, target.Tasks, target.Partitioning);
+    }
+
+    private static string WordOf(PlanColumn hash, int words) => $"CAST(({hash} >> 20) & {SqlText.Number(words - 1)} AS BIGINT)";
+
+    private static string BitsOf(PlanColumn hash) => $"((1::UBIGINT << ({hash} >> 58)) | (1::UBIGINT << (({hash} >> 52) & 63)))";
+
+    private Assignment HashOf(IReadOnlyList<HashKey> keys) =>
+        new(Compiler.NewColumn("hash", "UBIGINT"), Compiler.FromText($"hash({string.Join(", ", keys.Select(key => key.Sql))})"));
+
+    private ExchangeNode Build(Placement rows, IReadOnlyList<HashKey> keys, int words)
+    {
+        var hash = HashOf(keys);
+        var hashed = rows.Then(own => new ProjectNode(own, [hash]));
+        var word = Compiler.Define([Compiler.FromText(WordOf(hash.Column, words)) with { MaxDistinct = words }], areRowWise: false)[0];
+        var bits = new Assignment(Compiler.NewColumn("bits", "UBIGINT"), Compiler.FromText($"bit_or({BitsOf(hash.Column)})"));
+        var set = Exchanges.Gather(
+            distributor.Aggregates.Place(new AggregateNode(hashed.Plan, [word], [bits]), hashed), "a Bloom filter needs all keys");
+        var sql = $"SELECT list(coalesce(bits, 0) ORDER BY range) FROM range({SqlText.Number(words)})"
+            + $" LEFT JOIN {SplitNames.Input(0)} ON word = range";
+        var list = new OpaqueNode(new SqlExpr(sql, []), [Compiler.NewColumn(Title, "UBIGINT[]")], [(set.Plan, ["word", "bits"])]);
+        return new ExchangeNode(list, 0, []) { IsShared = true };
+    }
+
+    private PlanNode Probe(PlanNode rows, IReadOnlyList<HashKey> keys, ExchangeNode filter, int words)
+    {
+        var (hash, list) = (HashOf(keys), Compiler.CopyOf(filter.Columns[0]));
+        var bits = BitsOf(hash.Column);
+        var passes = Compiler.FromText($"({list}[1 + {WordOf(hash.Column, words)}] & {bits}) = {bits}");
+        return new ApplyNode(rows.Extend(hash), filter, SubqueryKind.Scalar, list).Where([passes]).Select(rows.Columns);
+    }
+}
