@@ -5,7 +5,10 @@ namespace Pipeline.Sql;
 /// <summary>
 /// Drops rows from the large side of a shuffled join before they are shuffled, by a Bloom filter of the keys of its small, filtered side.
 /// </summary>
-/// <remarks>The filter is a list of words, in one of which a key sets two bits. With more keys than expected, more rows pass.</remarks>
+/// <remarks>
+/// The filter is a table of numbered words, in one of which a key sets two bits. With more keys than expected, more rows pass. It is probed
+/// by a left join. DuckDB would copy a list for each vector of rows, and may reorder an inner join into a nested loop.
+/// </remarks>
 internal sealed class BloomFilterRule(Distributor distributor)
 {
     /// <summary>The title of a column with a filter.</summary>
@@ -14,7 +17,7 @@ internal sealed class BloomFilterRule(Distributor distributor)
     // About one row in sixty without a match passes.
     private const int KeysPerWord = 4;
     private const int MinWords = 1 << 10;
-    private const int MaxWords = 1 << 20;
+    private const int MaxWords = 1 << 19;
 
     // The filter costs two more stages, and a probe for each row.
     private const int MinRatio = 4;
@@ -31,7 +34,7 @@ internal sealed class BloomFilterRule(Distributor distributor)
             || !distributor.Filters.IsSelective(small))
             return target;
         var keys = Exchanges.Estimator.Rows(small);
-        if (keys > 2.0 * KeysPerWord * MaxWords || Exchanges.Estimator.Rows(large) < MinRatio * keys) return target;
+        if (keys > 4.0 * KeysPerWord * MaxWords || Exchanges.Estimator.Rows(large) < MinRatio * keys) return target;
 
         var words = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(keys / KeysPerWord, MinWords, MaxWords));
         var filter = Build(new Placement(small, source.Tasks), small.Keys, words);
@@ -41,7 +44,7 @@ internal sealed class BloomFilterRule(Distributor distributor)
         return new Placement(large with { Input = input }, target.Tasks, target.Partitioning);
     }
 
-    private static string WordOf(PlanColumn hash, int words) => $"CAST(({hash} >> 20) & {SqlText.Number(words - 1)} AS BIGINT)";
+    private static string WordOf(PlanColumn hash, int words) => $"CAST(({hash} >> 20) & {SqlText.Number(words - 1)} AS INTEGER)";
 
     private static string BitsOf(PlanColumn hash) => $"((1::UBIGINT << ({hash} >> 58)) | (1::UBIGINT << (({hash} >> 52) & 63)))";
 
@@ -53,20 +56,19 @@ internal sealed class BloomFilterRule(Distributor distributor)
         var hash = HashOf(keys);
         var hashed = rows.Then(own => new ProjectNode(own, [hash]));
         var word = Compiler.Define([Compiler.FromText(WordOf(hash.Column, words)) with { MaxDistinct = words }], areRowWise: false)[0];
-        var bits = new Assignment(Compiler.NewColumn("bits", "UBIGINT"), Compiler.FromText($"bit_or({BitsOf(hash.Column)})"));
+        var bits = new Assignment(Compiler.NewColumn(Title, "UBIGINT"), Compiler.FromText($"bit_or({BitsOf(hash.Column)})"));
         var set = Exchanges.Gather(
             distributor.Aggregates.Place(new AggregateNode(hashed.Plan, [word], [bits]), hashed), "a Bloom filter needs all keys");
-        var sql = $"SELECT list(coalesce(bits, 0) ORDER BY range) FROM range({SqlText.Number(words)})"
-            + $" LEFT JOIN {SplitNames.Input(0)} ON word = range";
-        var list = new OpaqueNode(new SqlExpr(sql, []), [Compiler.NewColumn(Title, "UBIGINT[]")], [(set.Plan, ["word", "bits"])]);
-        return new ExchangeNode(list, 0, []) { IsShared = true };
+        return new ExchangeNode(set.Plan, 0, []) { IsShared = true };
     }
 
     private PlanNode Probe(PlanNode rows, IReadOnlyList<HashKey> keys, ExchangeNode filter, int words)
     {
-        var (hash, list) = (HashOf(keys), Compiler.CopyOf(filter.Columns[0]));
-        var bits = BitsOf(hash.Column);
-        var passes = Compiler.FromText($"({list}[1 + {WordOf(hash.Column, words)}] & {bits}) = {bits}");
-        return new ApplyNode(rows.Extend(hash), filter, SubqueryKind.Scalar, list).Where([passes]).Select(rows.Columns);
+        var (hash, word, bits) = (HashOf(keys), filter.Columns[0], filter.Columns[1]);
+        var joined = new JoinNode(
+            rows.Extend(hash), filter, JoinKind.Left, JoinMethod.Regular, [Compiler.FromText($"{WordOf(hash.Column, words)} = {word}")]);
+        var passes =
+            Compiler.FromText($"coalesce(({bits} >> ({hash.Column} >> 58)) & ({bits} >> (({hash.Column} >> 52) & 63)) & 1, 0) = 1");
+        return joined.Where([passes]).Select(rows.Columns);
     }
 }

@@ -69,7 +69,7 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
             _source is null ? null : $"scans {_source.Table.Name}",
             whole.Count == 0 ? null : $"reads all of {string.Join(", ", whole)}",
             .. filters.Select(filter => $"{RuntimeFilter.Title}: {filter.Column.Title} in {filter.Key.QualifiedTitle}").Distinct(),
-            root.OwnNodes().Any(node => node is ApplyNode { Result.Title: BloomFilterRule.Title })
+            root.OwnNodes().Any(node => node is JoinNode { Right.Columns: [_, { Title: BloomFilterRule.Title }] })
                 ? $"{RuntimeFilter.Title}: a Bloom filter of the other side's join keys" : null,
             keys.Count == 0 ? null : $"joins on {string.Join(", ", keys)}",
             root.OwnNodes().Any(node => node is WindowNode { IsPartial: true }) ? "keeps the top rows of each group per task" : null,
