@@ -35,6 +35,7 @@ internal static class Catalog
         new GrantsBenchmark(),
         new SmallQueryBenchmark(),
         new RemoteBenchmark(),
+        new SortBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =
