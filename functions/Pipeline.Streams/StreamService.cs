@@ -150,6 +150,14 @@ public sealed class StreamService
     internal async Task<bool> EmitsTotalsAsync(string name, CancellationToken cancellationToken) =>
         (await _catalog.StreamsAsync(cancellationToken)).Any(stream => stream.Name == name && stream.Query.IsTotal);
 
+    /// <summary>A stream as it runs now; null if there is none, or it cannot run.</summary>
+    internal async Task<ActiveStream?> FindActiveAsync(string name, CancellationToken ct) =>
+        await LoadAsync(name, ct) is var (definition, _) ? await CurrentAsync(definition, ct) : null;
+
+    /// <summary>A sentence that says what a replay of a stream's whole input would lose; null if nothing.</summary>
+    internal Task<string?> FindReplayLossAsync(ActiveStream stream, CancellationToken ct) =>
+        _replays.CheckAsync(stream, stream.Definition with { From = stream.Spec.From }, retained: [], allowsLoss: true, ct);
+
     /// <summary>What a stream reads and writes; null if it cannot run.</summary>
     internal async Task<Storage.DataUse?> FindUseAsync(string name, CancellationToken cancellationToken) =>
         (await _catalog.StreamsAsync(cancellationToken)).FirstOrDefault(s => s.Name == name)?.Compiled.Use(name);

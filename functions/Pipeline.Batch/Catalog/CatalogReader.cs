@@ -73,10 +73,12 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         }
     }
 
-    /// <summary>Whether a name, in any case, is that of a source.</summary>
-    public async Task<bool> IsSourceAsync(string dataset, CancellationToken ct) =>
+    /// <summary>The source, sink or view over a source that has a name, in any case; null if there is none.</summary>
+    public async Task<ViewDefinition?> FindPartAsync(string dataset, CancellationToken ct) =>
         !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored
-        && (await datasets.Relations.FindOrUnreadableAsync(stored, ct)).Kind == RelationKind.Source;
+        && await datasets.Relations.FindOrUnreadableAsync(stored, ct)
+            is (StreamingView or StoredDefinition) and { View.Stream: not null } part
+            ? part.View : null;
 
     private async Task<IReadOnlyList<ColumnSchema>> DescribeViewAsync(string name, CancellationToken ct)
     {
@@ -100,6 +102,8 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
                 table = table with { Query = view.Query, Comment = view.Comment, Owner = await OwnerAsync(view.Creator?.Name) };
                 if (view.Stream is { Kind: StreamPartKind.Source } source)
                     return With(table with { Query = StreamDefinitionWriter.Write(view) }, TableDefinition.Of(view, source.Columns));
+                if (view.Stream is { Kind: StreamPartKind.PlainView } plain)
+                    return With(table with { Inputs = view.Tables }, TableDefinition.Of(view, plain.Columns));
                 if (view.Stream is not null) return null;
                 table = table with { Inputs = view.Tables };
                 return With(table, TableDefinition.Of(view, await DescribeViewAsync(table.Name, ct)));

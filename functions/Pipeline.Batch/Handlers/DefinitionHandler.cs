@@ -55,6 +55,8 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
 
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {
+        if (Statement is { IsDefinition: true, Query: { } query } && StreamLowering.ReadsEvents(job, query))
+            return WithoutQuery(job, await new StreamLowering(lowering.Datasets, lowering.Streams).PlanAsync(job.Spec, Statement, ct));
         var checkedCommand = await new CatalogCommands(lowering.Datasets, lowering.Tables)
             .PlanAsync(await BindAsync(lowering, job, ct), lowering.IsForJob, ct);
         var command = await WithStoredColumnAsync(lowering, checkedCommand, ct);

@@ -36,10 +36,13 @@ internal sealed class MaterializedViewHandler(ViewStatement view) : RelationHand
 
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {
-        if (await new StreamLowering(lowering.Datasets, lowering.Streams).TryPlanViewAsync(job, _view, ct) is { } streamed)
+        var notices = new List<string>();
+        if (await new LiveViewLowering(lowering.Datasets, lowering.Streams).TryPlanAsync(job, _view, notices, ct) is { } streamed)
             return WithoutQuery(job, streamed);
         var refreshes = new RefreshPlanner(lowering.Datasets, lowering.Queries, select => lowering.SubstituteAsync(select, ct));
-        return await new ViewLowering(lowering.Datasets, refreshes).LowerAsync(job, _view, ct);
+        var query = await new ViewLowering(lowering.Datasets, refreshes).LowerAsync(job, _view, ct);
+        var planned = query.Statement!;
+        return notices.Count == 0 ? query : query with { Statement = planned with { Notices = [.. planned.Notices ?? [], .. notices] } };
     }
 
     protected override BatchOutputSpec OutputOf(string dataset) =>

@@ -31,6 +31,7 @@ internal abstract class StatementHandler
         CatalogStatement definition => new DefinitionHandler(definition),
         SchemaStatement schema => new SchemaHandler(schema),
         AccessStatement access => new GrantHandler(access),
+        FlushStatement flush => new FlushHandler(flush),
         NoticeStatement notice => new NoticeHandler(notice),
         _ => QueryHandler.Instance,
     };

@@ -27,6 +27,7 @@ internal sealed class StreamTarget(PlannedStatement statement, PlannedStreams st
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
         await publisher.Streams!.Value.CreateAsync(streams.Part, ct);
+        if (streams.AwaitsRows) ReadWarnings.Add(await publisher.Streams.Value.FlushAsync(streams.Part.Name, ct));
         return StatementResult.Nothing;
     }
 }

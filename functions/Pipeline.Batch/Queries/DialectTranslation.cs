@@ -13,7 +13,8 @@ namespace Pipeline.Batch;
 internal sealed partial class DialectTranslation(
     QueryInput input, NameResolver names, CatalogReader catalog, Func<string, Task<IReadOnlyList<ColumnSchema>>> describe) : ISqlCatalog
 {
-    private const string StreamDialect = "The query of a stream has DuckDB's dialect on every port: 5 / 2 is 2.5, for example.";
+    private const string StreamDialect = "The view keeps the dialect that it was defined in, DuckDB's: 5 / 2 is 2.5, for example.";
+    private const string FlinkDialect = "A query in Flink's syntax has DuckDB's dialect on every port: 5 / 2 is 2.5, for example.";
     private const string WarningPrefix = "PostgreSQL may answer otherwise";
 
     /// <summary>The statement to run, the types of its parameters, and as its notices all that the client is to be told.</summary>
@@ -23,9 +24,7 @@ internal sealed partial class DialectTranslation(
         if (input is { Dialect: QueryInput.DuckDb, ParameterTypes: null }) return new Translation(input.Sql, [], [], []);
         try
         {
-            if (input.Dialect == QueryInput.Postgres && await HasStreamQueryAsync(ct))
-                return new Translation(input.Sql, input.ParameterTypes ?? [], [], [StreamDialect]);
-            return input.Dialect == QueryInput.Postgres ? await TranslateAsync(ct) : await InspectAsync(ct);
+            return input.Dialect == QueryInput.Postgres ? await TranslateStatementAsync(ct) : await InspectAsync(ct);
         }
         catch (SqlException e)
         {
@@ -62,25 +61,44 @@ internal sealed partial class DialectTranslation(
         }
     }
 
-    private async Task<bool> HasStreamQueryAsync(CancellationToken ct)
+    private static bool HasQuery(string statement, string query)
     {
-        if (!MayDefineStream().IsMatch(input.Sql) || !new SqlTokens(input.Sql).At("CREATE")) return false;
-        var references = StreamQueryText.References(input.Sql);
-        return references.Statement is ViewStatement or { Stream.Kind: StreamPartKind.QuerySink }
-            && await references.All.Skip(1).ToAsyncEnumerable().AnyAsync(
-                async (table, _) => await catalog.IsSourceAsync(await names.FindAsync(table.Name.Texts, input.Session, ct), ct), ct);
+        var tokens = Tokens(query);
+        return Tokens(statement).TakeLast(tokens.Count + 1).ToList() is [var before, .. var last]
+            && NameScope.Same(before, "AS") && last.SequenceEqual(tokens);
+
+        static List<string> Tokens(string sql) => SqlTokens.Spans(sql).ConvertAll(token => sql[token.Start..token.End]);
     }
 
-    private Task<Translation> TranslateAsync(CancellationToken ct) =>
+    private async Task<Translation> TranslateStatementAsync(CancellationToken ct)
+    {
+        if (!MayDefineStream().IsMatch(input.Sql) || !new SqlTokens(input.Sql).At("CREATE")) return await TranslateAsync(input.Sql, ct);
+        var references = StreamQueryText.References(input.Sql);
+        var datasets = new List<string>();
+        foreach (var table in references.All) datasets.Add(await names.FindAsync(table.Name.Texts, input.Session, ct));
+        if (!await datasets.Skip(1).ToAsyncEnumerable().AnyAsync(async (dataset, _) => await HasEventsAsync(dataset, ct), ct))
+            return await TranslateAsync(input.Sql, ct);
+
+        var sql = WindowTables.Translate(input.Sql);
+        if (StreamQueryText.HasFlinkSyntax(sql)) return new Translation(input.Sql, input.ParameterTypes ?? [], [], [FlinkDialect]);
+        // A script that defined a stream until 1.4 must not change its meaning when it is run again.
+        return await catalog.FindPartAsync(datasets[0], ct) is { } stored && HasQuery(references.Rewrite(datasets), stored.Query)
+            ? new Translation(input.Sql, input.ParameterTypes ?? [], [], [StreamDialect]) : await TranslateAsync(sql, ct);
+    }
+
+    private async Task<bool> HasEventsAsync(string dataset, CancellationToken ct) =>
+        (await catalog.FindPartAsync(dataset, ct))?.Stream!.HasEvents() == true;
+
+    private Task<Translation> TranslateAsync(string sql, CancellationToken ct) =>
         new PostgresTranslator(this, new TranslationOptions { TimeZone = input.TimeZone, ParameterTypes = input.ParameterTypes })
-            .TranslateAsync(input.Sql, ct);
+            .TranslateAsync(sql, ct);
 
     // In DuckDB's dialect, the translation only finds the differences and the types of parameters.
     private async Task<Translation> InspectAsync(CancellationToken ct)
     {
         try
         {
-            var translation = await TranslateAsync(ct);
+            var translation = await TranslateAsync(input.Sql, ct);
             return AsWritten(translation.ParameterTypes, translation.Differences);
         }
         catch (SqlException e)
@@ -98,7 +116,7 @@ internal sealed partial class DialectTranslation(
 
     private static string Warning(string difference) => $"{WarningPrefix}, as --sql-port has DuckDB's dialect. {difference}.";
 
-    [GeneratedRegex(@"\b(materialized|sink)\b", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"\b(view|sink)\b", RegexOptions.IgnoreCase)]
     private static partial Regex MayDefineStream();
 
     [GeneratedRegex(@" \(line \d+, column \d+\)")]

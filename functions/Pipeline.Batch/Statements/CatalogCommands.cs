@@ -59,6 +59,8 @@ internal sealed class CatalogCommands(
 
         if (part is not null && statement.Renames)
             throw new StorageException($"'{name}' is part of a stream, and cannot be renamed. Drop it, and create it under the new name.");
+        if (part is not null && statement.Action == CatalogAction.ReplaceView)
+            throw StreamLowering.WrongType($"The view '{name}' reads a source, and the new query reads none. Drop it first.");
         if (part is not null && statement.Drops) await Operators.EnsureAsync(StreamLowering.NeedsOperator, ct);
         if (relation is StoredDefinition stored) return await Views.PlanAsync(command, stored.View, ct);
         if (statement.IsDefinition) return command;

@@ -19,6 +19,10 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
     /// <summary>For a statement that defines a stream, what is done.</summary>
     public PlannedStreams? Streams { get; init; }
 
+    /// <summary>For a statement that waits for streams, what is done.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedFlush? Flush { get; init; }
+
     /// <summary>For a statement about grants, what is done.</summary>
     public AccessStatement? Access { get; init; }
 

@@ -1,3 +1,4 @@
+using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -9,15 +10,24 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
     /// <summary>Only operators manage streams.</summary>
     public const string NeedsOperator = "Sources, sinks and views over sources need the operator role.";
 
-    /// <summary>The error for a batch query that reads a source or a sink.</summary>
-    public static StorageException HasNoRows(string name, StreamPart part) => WrongType(part.Kind == StreamPartKind.Source
-        ? $"'{name}' is a source, which stores no rows. Create a materialized view over it, "
-            + $"or watch its events with FROM stream({SqlText.Literal(name)})."
-        : $"'{name}' is a sink, which stores no rows. Query the place that it writes to.");
+    /// <summary>The error for a batch query that reads a source, a plain view over one, or a sink.</summary>
+    public static StorageException HasNoRows(string name, StreamPart part) => WrongType(part.Kind switch
+    {
+        StreamPartKind.Source => $"'{name}' is a source, which stores no rows. Create a materialized view over it, "
+            + $"or watch its events with FROM stream({SqlText.Literal(name)}).",
+        StreamPartKind.PlainView => $"'{name}' is a view over a source, which stores no rows. Create a materialized view over it.",
+        _ => $"'{name}' is a sink, which stores no rows. Query the place that it writes to.",
+    });
 
-    /// <summary>Plans a CREATE SOURCE or a CREATE SINK.</summary>
+    public static StorageException WrongType(string message) => new(message) { Code = ErrorCodes.WrongObjectType };
+
+    /// <summary>Whether a query of a job names a source, or a plain view over one.</summary>
+    public static bool ReadsEvents(LoweredQuery job, string query) => job.Tables.Any(table => table.View?.Stream?.HasEvents() == true
+        && StreamQueryText.Tables(query).Contains(table.Schema.Name, StringComparer.OrdinalIgnoreCase));
+
+    /// <summary>Plans a CREATE SOURCE, a CREATE SINK, or a CREATE VIEW over a source.</summary>
     public Task<PlannedStatement> PlanAsync(BatchSpec spec, CatalogStatement create, CancellationToken ct) =>
-        PlanAsync(spec, create.Stream!, create.Query!, ActionOf(create), ct);
+        PlanAsync(spec, create.Stream ?? new StreamPart(StreamPartKind.PlainView), create.Query!, ActionOf(create), ct);
 
     private static ViewAction ActionOf(CatalogStatement create)
     {
@@ -25,28 +35,8 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
         return create.IsConditional ? ViewAction.CreateIfNotExists : ViewAction.Create;
     }
 
-    private static StorageException WrongType(string message) => new(message) { Code = ErrorCodes.WrongObjectType };
-
-    /// <summary>Plans a statement about a materialized view; null if no stream has to do with it.</summary>
-    public async Task<PlannedStatement?> TryPlanViewAsync(LoweredQuery job, ViewStatement view, CancellationToken ct)
-    {
-        var name = job.Spec.Output!.Dataset;
-        if (view.Query is { } query && job.Tables.Any(table => table.View?.Stream?.Kind == StreamPartKind.Source))
-        {
-            if (view.PartitionBy.Count > 0)
-                throw WrongType(
-                    "A view over a source is partitioned by time. Write WITH (partition_by = 'day') in place of PARTITIONED BY.");
-            return await PlanAsync(job.Spec, view.Stream ?? new StreamPart(StreamPartKind.View), query.Text, view.Action, ct);
-        }
-
-        if (view.Stream is not null) throw WrongType("Only a materialized view over a source has options. Remove WITH (…).");
-        if (await datasets.Relations.FindAsync(name, ct) is not StreamingView) return null;
-        return view.Query is null || view.Action == ViewAction.CreateIfNotExists
-            ? new PlannedStatement(view.Operation) { Notices = [$"Nothing was done: a stream keeps '{name}' current."] }
-            : throw WrongType($"The materialized view '{name}' reads a source, and the new query reads none. Drop it first.");
-    }
-
-    private async Task<PlannedStatement> PlanAsync(BatchSpec spec, StreamPart part, string query, ViewAction action, CancellationToken ct)
+    /// <summary>Plans the definition of any part.</summary>
+    public async Task<PlannedStatement> PlanAsync(BatchSpec spec, StreamPart part, string query, ViewAction action, CancellationToken ct)
     {
         await Operators.EnsureAsync(NeedsOperator, ct);
         if (streams is null) throw new StorageException("This app does not include streams.") { Code = ErrorCodes.NotSupported };
@@ -70,6 +60,10 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
     {
         var stored = await StreamingViews.FindPartAsync(datasets, name, ct);
         if (stored is null && await datasets.Names.ResolveAsync(name, ct) is null) return null;
+        if (part.Kind == StreamPartKind.View && action == ViewAction.Replace
+            && await datasets.Relations.FindAsync(name, ct) is RefreshedView refreshed
+            && await new TableSchedules(datasets).FindAsync(refreshed.Table!, ct) is null)
+            return null;
         if (stored?.Stream!.Kind != part.Kind)
             throw WrongType($"'{name}' already exists, and is not this kind of {part.Noun()}. Choose another name, or drop it first.");
         return action != ViewAction.Create ? stored

@@ -51,6 +51,7 @@ internal static class PlainViews
             {
                 RefreshedView refreshed => refreshed.State.Sources.Select(own => own.Dataset),
                 StoredDefinition plain => plain.View.Tables.Values,
+                StreamingView live => live.View.Tables.Values,
                 _ => [],
             };
             await EnsureNoCycleAsync(view, theirs, datasets, seen, ct);

@@ -48,6 +48,9 @@ public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Sin
     /// <summary>The stream cannot be started.</summary>
     public const string CannotRun = "cannot-run";
 
+    /// <summary>Many of the latest events cannot be read.</summary>
+    internal const string DeadLetters = "dead-letters";
+
     /// <summary>The scored rows differ from the model's training rows.</summary>
     internal const string Drift = "drift";
 }

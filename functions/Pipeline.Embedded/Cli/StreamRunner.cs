@@ -33,8 +33,12 @@ internal sealed class StreamRunner(CliContext context, AppConnection app, Stream
             await app.Client.FlushStreamAsync(stream.Name, context.Interrupted);
             return sent;
         });
-        if ((await ReadAsync()).Counters.DeadLettered - before.Counters.DeadLettered is > 0 and var refused)
-            context.Note($"{Shown.Count(refused, "event")} could not be read: 'stream dead-letters {stream.Name}' shows why.");
+        var after = (await ReadAsync()).Counters;
+        var refused = after.DeadLettered - before.Counters.DeadLettered;
+        var why = $"'stream dead-letters {stream.Name}' shows why.";
+        if (refused > 0 && refused >= after.Events - before.Counters.Events)
+            throw new CliException(CliFault.Conflict($"No event could be read: {Shown.Count(refused, "dead letter")}.", why));
+        if (refused > 0) context.Note($"{Shown.Count(refused, "event")} could not be read: {why}");
     }
 
     // A stream that somebody holds back would let this wait for ever.

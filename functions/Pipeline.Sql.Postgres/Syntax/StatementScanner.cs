@@ -148,7 +148,8 @@ internal sealed class StatementScanner(TokenCursor tokens)
         tokens.AcceptAny("or replace", "or refresh");
         tokens.AcceptAny("global", "local");
         tokens.AcceptAny("temporary", "temp", "unlogged", "materialized");
-        if (tokens.AcceptAny("table", "view") is null) return;
+        var isSink = tokens.At("sink");
+        if (tokens.AcceptAny("table", "view", "sink") is null) return;
         tokens.Accept("if not exists");
         _queries.From.ParseTableName();
         var afterName = tokens.Index;
@@ -160,6 +161,7 @@ internal sealed class StatementScanner(TokenCursor tokens)
             return;
         }
 
+        if (isSink) return;
         tokens.Index = afterName;
         DefinesColumns = true;
         if (!tokens.Accept("(")) return;

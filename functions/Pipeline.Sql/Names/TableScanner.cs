@@ -120,7 +120,16 @@ internal sealed class TableScanner
         _tokens.Accept("ONLY");
         if (!_tokens.AtName && _tokens.Peek() is not ['\'', ..]) return;
         var name = _tokens.QualifiedName();
-        if (!_tokens.At("(")) Add(new TableReference(name) { LacksAlias = takesAlias && !hasAlias && !IsAtAlias(_tokens) });
+        if (!_tokens.At("("))
+        {
+            Add(new TableReference(name) { LacksAlias = takesAlias && !hasAlias && !IsAtAlias(_tokens) });
+        }
+        else if (name.Schema is null && WindowTable.IsFunction(name.Table) && _tokens.Peek(2) is "," or "." && _tokens.Accept("("))
+        {
+            // TUMBLE(clicks, time, …)
+            Open("");
+            if (_tokens.AtName) Add(new TableReference(_tokens.QualifiedName()));
+        }
     }
 
     private void Add(TableReference table)

@@ -102,10 +102,10 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
     public static string Outline(WriteStatement statement) => statement switch
     {
         NoticeStatement notice => notice.Query,
-        SchemaStatement or AccessStatement => "SELECT 1",
+        SchemaStatement or AccessStatement or FlushStatement => "SELECT 1",
         CreateStatement create => create.Query,
         ViewStatement { Query.Text: var query } when StreamQueryText.HasFlinkSyntax(query) => StreamQueryText.Outline(query),
-        CatalogStatement { Stream: not null, Query: { } query } when StreamQueryText.HasFlinkSyntax(query) =>
+        CatalogStatement { IsDefinition: true, Query: { } query } when StreamQueryText.HasFlinkSyntax(query) =>
             StreamQueryText.Outline(query),
         ViewStatement view => view.Query?.ToString() ?? "SELECT 1",
         CatalogStatement catalog => catalog.Query ?? "SELECT 1",

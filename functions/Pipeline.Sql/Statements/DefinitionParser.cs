@@ -10,6 +10,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
     public WriteStatement? Statement()
     {
         if (tokens.Accept("REFRESH")) return Refresh();
+        if (tokens.Accept("FLUSH")) return new FlushStatement();
         if (tokens.Accept("ALTER TABLE")) return new AlterParser(tokens).Statement(CatalogAction.RenameTable);
         if (tokens.Accept("ALTER VIEW")) return new AlterParser(tokens).Statement(CatalogAction.RenameView);
         if (tokens.Accept("ALTER MATERIALIZED VIEW")) return new AlterParser(tokens).Statement(CatalogAction.RenameMaterializedView);

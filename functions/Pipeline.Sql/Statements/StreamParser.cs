@@ -14,6 +14,8 @@ internal sealed class StreamParser(SqlTokens tokens)
         ["DAY"] = "d",
     };
 
+    private static readonly string[] s_afterType = [",", "PATH", "PRIMARY KEY", "NOT NULL", "DEFAULT", "METADATA"];
+
     private readonly WithOptions _options = new(tokens);
 
     /// <summary>Reads what follows a source's name: <c>(page string, time timestamp) with (hub = 'clicks')</c>.</summary>
@@ -55,7 +57,9 @@ internal sealed class StreamParser(SqlTokens tokens)
     {
         var name = tokens.ColumnName();
         if (tokens.At("AS")) throw tokens.Unsupported("A computed column", "Compute it in the view, or give event_time an expression.");
-        var type = tokens.Until("a type", ",", "PATH", "PRIMARY KEY", "NOT NULL", "DEFAULT", "METADATA").Text;
+        var type = tokens.Until("a type", s_afterType).Text;
+        // The commas of ROW<a INT, b INT> do not end the column.
+        while (type.Count('<') > type.Count('>') && tokens.Accept(",")) type += $", {tokens.Until("a field", s_afterType).Text}";
         JsonNode column = tokens.Accept("PATH") ? new JsonObject { ["type"] = type, ["path"] = _options.ReadString() } : type;
         _options.Set(["columns", name], column);
         if (tokens.Accept("PRIMARY KEY")) PrimaryKey([name]);

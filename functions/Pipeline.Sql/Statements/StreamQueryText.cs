@@ -3,7 +3,8 @@ namespace Pipeline.Sql;
 /// <summary>Finds the tables in the query of a stream, which may have syntax of Flink that DuckDB cannot parse.</summary>
 internal static class StreamQueryText
 {
-    public static bool HasFlinkSyntax(string query) => SqlTokens.Contains(query, "`") || SqlTokens.Contains(query, "SYSTEM_TIME");
+    public static bool HasFlinkSyntax(string query) =>
+        SqlTokens.Contains(query, "`") || SqlTokens.Contains(query, "SYSTEM_TIME") || WindowTables.Translate(query) != query;
 
     /// <summary>The tables, in the order written.</summary>
     public static IEnumerable<string> Tables(string query) =>

@@ -30,6 +30,9 @@ internal sealed record SchemaStatement(string Operation, string Schema) : Untarg
     };
 }
 
+/// <summary><c>FLUSH</c>, which waits until the streams of SQL have the events that were sent so far.</summary>
+internal sealed record FlushStatement() : UntargetedStatement("FLUSH");
+
 /// <summary>A statement that only tunes a database, such as <c>CREATE INDEX</c>. No result depends on it, so it is accepted.</summary>
 /// <param name="Operation">Its name.</param>
 /// <param name="Reason">Why it does nothing.</param>

@@ -21,13 +21,20 @@ internal sealed class MaintainedRule(BoundStream query)
 
     /// <summary>
     /// Whether the sources' rows may be stored. Plain events are, if each affects only the rows that share a key with it, and the query
-    /// is more than one step for which there is a bounded form to advise.
+    /// is more than one step for which there is a bounded form to advise. They also are where there is none: for SQL without
+    /// a plan, and for events that only a LATERAL subquery reads.
     /// </summary>
     public static bool MayStoreSources(BoundStream query)
     {
         if (query.HasDeletes) return query.Rules.Changelog != ChangelogKind.Implied;
-        if (!query.HasWindowsOfEventTime || !query.CanSplit) return false;
+        if (!query.HasWindowsOfEventTime) return false;
+        // A collation, or a literal that DuckDB misprints, is easy to write in another way.
+        if (query.WhyNotSplit is { } reason)
+            return reason != PlanBuilder.LosesCollation && !reason.StartsWith(PlanGaps.Misprinted, StringComparison.Ordinal);
         var plan = StreamShape.Optimize(query.WithPlainWindows.Root);
+        if (plan.Descendants().Any(node => node is JoinNode { Method: JoinMethod.Lateral } join && !query.Changes(join.Left)
+            && query.Changes(join.Right)))
+            return true;
         var stateful = query.Stateful(plan);
         var isRanked = plan.Descendants().Any(node => TopEvents.Of(node, query.Compiler) is not null);
         var hasSeveralSteps = stateful.Count > 1 || (stateful is [var only] && (only is ApplyNode || query.Scans(plan).Count() > 1));
@@ -139,8 +146,9 @@ internal sealed class MaintainedRule(BoundStream query)
             return bounds.Contains(null) ? null : state.Select(source, [SqlExpr.Any(bounds.OfType<SqlExpr>())], rank: null);
         }
 
-        // An event that expires may leave its place to one that was outranked.
+        // An event that expires may leave its place to one that was outranked. A correlated subquery ranks anew for each outer row.
         var top = scans.Count != 1 || query.Rules.Ttl is not null ? null : plan.Descendants()
+            .Where(node => node.OuterColumns().Count == 0)
             .Select(node => TopEvents.Of(node, query.Compiler)).LastOrDefault(own => ReferenceEquals(own?.Scan, scans[0]));
         return top is null ? null : state.Select(source, top.Conditions, top.Rank);
     }

@@ -98,12 +98,13 @@ internal sealed class PaneStates
                 ? StoredTable.Enqueued : eventTime,
         };
         var block = Schema([.. Named(_node.Groups, SplitNames.Group), .. _finer.Take(_plan.Keys.Count), .. _states]);
+        var isGrandTotal = call.Function == WindowCall.Always && _groups.Count == 1;
         return new WindowedPlan(
             call, keyNames, pane, [.. _groups.Select(group => group.Name).Except([pane])], _finer.ConvertAll(key => key.Name), Schema(All),
             _plan.Merges(StateTypes), finalSql.Contains(SplitNames.Order, StringComparison.Ordinal), LooksAcrossGroups: false,
             TableState.Rows, block, SplitNames.Group(_groups.Count), finalSql)
         {
-            EmptyStateSql = _query.Rules.EmptyWindows ? EmptySql() : null,
+            EmptyStateSql = _query.Rules.EmptyWindows || isGrandTotal ? EmptySql() : null,
             Ttl = _query.Rules.Ttl,
         };
     }
@@ -119,6 +120,6 @@ internal sealed class PaneStates
         var items = _states.ConvertAll(state => $"{state.Value.Value} AS {state.Name}");
         // One null value, which the aggregates skip: without any, the window would have no row.
         if (_plan.CountsValues) items[^1] = $"1 AS {_states[^1].Name}";
-        return $"SELECT {SqlWriter.List(items.Prepend($"count(*) AS {SplitNames.Order}"))} FROM {ExpressionCompiler.Stub([.. Read])}";
+        return $"SELECT {SqlWriter.List(items.Prepend($"count(*) AS {SplitNames.Order}"))} FROM {ExpressionCompiler.NoRows([.. Read])}";
     }
 }

@@ -31,7 +31,8 @@ internal static class StreamPlanner
     // From the least state to the most.
     private static async Task<StreamPlan> ChooseAsync(BoundStream query) => await RowKinds.DeriveAsync(query) switch
     {
-        AppendedRows => Stateless(query),
+        AppendedRows when query.CanSplit => Stateless(query),
+        AppendedRows when !MaintainedRule.MayStoreSources(query) => throw StreamChecks.CannotRun(query.WhyNotSplit!),
         BufferedRows rows => new BufferedPlan(query.Result, rows.Plan(query.Root)) { Description = rows.Description },
         WindowRows windows => new PaneRule(query, windows.First).Plan(query.Root),
         TotalRows totals when ReferenceEquals(totals.First.Select, query.Root) => new PaneRule(query, totals.First).Plan(query.Root),
@@ -53,11 +54,10 @@ internal static class StreamPlanner
     // select id from orders union all select id from refunds: each source's events go through the query while the others are empty.
     private static RowPlan Stateless(BoundStream query)
     {
-        if (query.WhyNotSplit is { } reason) throw StreamChecks.CannotRun(reason);
         var plan = StreamShape.Optimize(query.Root);
         return new RowPlan(query.Result, [.. query.Sources.Select((_, source) => SqlNode.Statement(StreamShape.Replace(plan, node =>
             query.SourceOf(node) is var own and >= 0 && own != source
-                ? new SqlNode($"FROM {ExpressionCompiler.Stub(node.Columns)}", node.Columns)
+                ? new SqlNode($"FROM {ExpressionCompiler.NoRows(node.Columns)}", node.Columns)
                 : null)))]);
     }
 }

@@ -59,7 +59,7 @@ internal sealed record WindowedPlan(
     /// <summary>Of running totals: how long a key is retained after its last event, in microseconds; null for no limit.</summary>
     public long? Ttl { get; init; }
 
-    /// <summary>A query for the aggregates' states of a window without events; null if such windows are not emitted.</summary>
+    /// <summary>A query for the aggregates' states of a window or a total without events; null if that has no row.</summary>
     public string? EmptyStateSql { get; init; }
 
     /// <summary>One of the <see cref="Keys"/>, as a column to partition by.</summary>

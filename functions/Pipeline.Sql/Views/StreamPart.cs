@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Sql;
 
@@ -15,6 +16,9 @@ internal enum StreamPartKind
 
     /// <summary>A sink with a query, and a stream, of its own.</summary>
     QuerySink = 3,
+
+    /// <summary>A plain view over a source. It has no stream: its query becomes a part of those that read it.</summary>
+    PlainView = 4,
 }
 
 /// <summary>A source, a materialized view over one, or a sink.</summary>
@@ -31,11 +35,16 @@ internal sealed record StreamPart(StreamPartKind Kind, string Options = "{}")
     /// <summary>Orders the sinks of a view, whose pending output knows them by position.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 
+    /// <summary>Whether the queries of the live views that it reads are inlined. Until 1.4, those views were reference tables.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool InlinesViews { get; init; }
+
     /// <summary>Its kind in the catalog.</summary>
     public RelationKind RelationKind() => Kind switch
     {
         StreamPartKind.Source => Sql.RelationKind.Source,
         StreamPartKind.View => Sql.RelationKind.MaterializedView,
+        StreamPartKind.PlainView => Sql.RelationKind.View,
         _ => Sql.RelationKind.Sink,
     };
 
@@ -43,6 +52,9 @@ internal sealed record StreamPart(StreamPartKind Kind, string Options = "{}")
     public string Noun() => RelationKind().Noun();
 
     public bool HasOwnStream() => Kind is StreamPartKind.View or StreamPartKind.QuerySink;
+
+    /// <summary>Whether only a stream can read it.</summary>
+    public bool HasEvents() => Kind is StreamPartKind.Source or StreamPartKind.PlainView;
 
     /// <summary>A copy of the options.</summary>
     public JsonObject ReadOptions() => JsonNode.Parse(Options)!.AsObject();

@@ -59,7 +59,7 @@ internal sealed partial class FlinkSyntax
             copied = spans[at].End;
         }
 
-        return translated.Append(sql, copied, sql.Length - copied).ToString();
+        return WindowTables.Translate(translated.Append(sql, copied, sql.Length - copied).ToString());
     }
 
     // An identifier in backticks is one token.

@@ -41,7 +41,7 @@ internal static class TableRules
                 + "Send events to its source instead, or write to another dataset.");
         }
 
-        if (isWrite && table.Metadata.Configuration.ContainsKey(ViewState.Setting) && change.View is null)
+        if (isWrite && table.Metadata.Configuration.ContainsKey(ViewState.Setting) && change is { View: null, StreamingView: null })
         {
             throw new StorageException($"Dataset '{table.Dataset}' is a materialized view, which only a refresh writes. "
                 + "Change its sources instead, or write to another dataset.");
@@ -164,6 +164,7 @@ internal static class TableRules
         if (change.Creator is { } creator) settings[Creator] = creator;
         if (before is not null) FormerColumns.Record(before, columns, settings);
         if (change.StreamingView is { } streaming) settings[StreamingViews.Setting] = StreamingViews.ToJson(streaming);
+        if (change.StreamingView is not null) settings.Remove(ViewState.Setting);
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
         var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];
         Clustering.Record(settings, change.ClusterBy, columns, partitions);

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -9,7 +10,12 @@ internal sealed record NamedStreamPart(string Name, ViewDefinition Definition);
 /// <param name="Part">What it stores, with its columns.</param>
 /// <param name="Notes">The specs that it lowers to, and their plans.</param>
 /// <param name="Notices">What its user should know.</param>
-internal sealed record PlannedStreams(NamedStreamPart Part, IReadOnlyList<string> Notes, IReadOnlyList<string> Notices);
+internal sealed record PlannedStreams(NamedStreamPart Part, IReadOnlyList<string> Notes, IReadOnlyList<string> Notices)
+{
+    /// <summary>Whether the statement waits for the view's rows, as it would for those of a view over tables.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsRows { get; init; }
+}
 
 /// <summary>Lets SQL statements define streams. Each call may run twice.</summary>
 internal interface IStreamStatements
@@ -19,6 +25,10 @@ internal interface IStreamStatements
 
     /// <summary>Stores a planned definition, and applies the streams that depend on it.</summary>
     Task CreateAsync(NamedStreamPart part, CancellationToken ct);
+
+    /// <summary>Waits until a view, or with null each view and sink, has the events sent so far. No window closes early.</summary>
+    /// <returns>A sentence for each that cannot get them.</returns>
+    Task<IReadOnlyList<string>> FlushAsync(string? view, CancellationToken ct);
 
     /// <summary>Deletes the streams of what is about to be dropped, and takes its sinks out of other streams.</summary>
     Task BeforeDropAsync(IReadOnlyList<NamedStreamPart> parts, CancellationToken ct);

@@ -14,7 +14,11 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
     /// <summary>Whether the sinks have rows of another version of the spec, so that all rows must be emitted, changed or not.</summary>
     public bool IsOutdated => IsEmitter && (Last is { } last
         ? last.SpecVersion is { } version ? version != Stream.Definition.SpecVersion : !(last.CommittedAt >= Stream.Definition.UpdatedAt)
-        : session.State.IsSeeded);
+        : session.State.IsSeeded || HasRowWithoutEvents);
+
+    /// <summary>Whether the partition has the one row of a total without GROUP BY, which is there before any event counts.</summary>
+    private bool HasRowWithoutEvents =>
+        IsEmitter && session.Partition == 0 && session.Task.Incremental is null && Stream.Query.State!.EmptyStateSql is not null;
 
     /// <inheritdoc cref="PartitionSession.FollowReferencesAsync"/>
     public async Task FollowAsync(CancellationToken cancellationToken)

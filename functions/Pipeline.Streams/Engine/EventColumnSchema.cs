@@ -10,8 +10,8 @@ namespace Pipeline.Streams;
 /// <param name="Scale">For <see cref="EventColumnType.Decimal"/>: the digits after the point, 0 to <paramref name="Precision"/>.</param>
 public sealed record EventColumnSchema(string Name, EventColumnType Type, int Precision = 0, int Scale = 0)
 {
-    /// <summary>For a column whose strings are JSON, the type that queries see: JSON or an array. Otherwise null.</summary>
-    internal string? JsonType { get; init; }
+    /// <summary>For a column whose strings are JSON, the type that queries see. Otherwise null.</summary>
+    internal JsonType? JsonType { get; init; }
 
     /// <summary>The type as DuckDB prints it.</summary>
     public string SqlType => Type switch
@@ -20,7 +20,7 @@ public sealed record EventColumnSchema(string Name, EventColumnType Type, int Pr
         EventColumnType.BigInt => "BIGINT",
         EventColumnType.Double => "DOUBLE",
         EventColumnType.Decimal => string.Create(CultureInfo.InvariantCulture, $"DECIMAL({Precision},{Scale})"),
-        EventColumnType.Varchar => JsonType ?? "VARCHAR",
+        EventColumnType.Varchar => JsonType?.Sql ?? "VARCHAR",
         EventColumnType.Timestamp => "TIMESTAMP",
         EventColumnType.Date => "DATE",
         _ => throw new InvalidOperationException($"There is no event column type {Type}."),
@@ -43,11 +43,10 @@ public sealed record EventColumnSchema(string Name, EventColumnType Type, int Pr
     internal static EventColumnSchema? Read(string name, string type)
     {
         var text = EventTypeNames.Normalize(type.Replace(" ", "", StringComparison.Ordinal).ToUpperInvariant());
-        var element = EventTypeNames.Normalize(EventTypeNames.ElementOf(text) ?? "");
         return text switch
         {
-            "JSON" => new(name, EventColumnType.Varchar) { JsonType = text },
-            _ when JsonValues.ElementTypes.Contains(element) => new(name, EventColumnType.Varchar) { JsonType = $"{element}[]" },
+            "JSON" => new(name, EventColumnType.Varchar) { JsonType = JsonType.Any },
+            _ when NestedTypes.Parse(type) is { } nested => new(name, EventColumnType.Varchar) { JsonType = nested },
             "BOOLEAN" => new(name, EventColumnType.Boolean),
             "BIGINT" => new(name, EventColumnType.BigInt),
             "DOUBLE" => new(name, EventColumnType.Double),

@@ -39,8 +39,7 @@ internal sealed unsafe class EventScan : IDisposable
     {
         var scan = new EventScan(columns);
         var casts = columns.Where(column => column.JsonType is not null)
-            .Select(column =>
-                $"CAST(CAST({SqlText.Name(column.Name)} AS JSON) AS {column.JsonType}) AS {SqlText.Name(column.Name)}").ToList();
+            .Select(column => $"{column.JsonType!.FromString(SqlText.Name(column.Name))} AS {SqlText.Name(column.Name)}").ToList();
         var function = NativeMethods.TableFunction.DuckDBCreateTableFunction();
         try
         {

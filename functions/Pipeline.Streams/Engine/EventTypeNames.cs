@@ -19,15 +19,9 @@ internal static partial class EventTypeNames
         _ => type.Replace("NUMERIC(", "DECIMAL(", StringComparison.Ordinal),
     };
 
-    /// <summary>The element type of <c>INT[]</c> or <c>ARRAY&lt;INT&gt;</c>; null for other types.</summary>
-    public static string? ElementOf(string type) => ArrayType().Match(type) is { Success: true } match ? match.Groups["of"].Value : null;
-
     [GeneratedRegex(@"\(\d+\)")]
     private static partial Regex Length();
 
     [GeneratedRegex(@"\(([7-9]|\d\d+)\)")]
     private static partial Regex BeyondMicroseconds();
-
-    [GeneratedRegex(@"\A(?:(?<of>.+)\[\]|ARRAY<(?<of>.+)>)\z")]
-    private static partial Regex ArrayType();
 }

@@ -85,7 +85,8 @@ internal sealed class WindowCloser : IDisposable
             // Totals whose rows have all gone are emitted without rows.
             var former = !corrected ? [] : _window.Kind == StreamWindowKind.Session ? FormerSessions(last) : IsTotal ? [(0, 0)] : [];
             var states = InsertBlock(corrected, last, parameters, cancellationToken);
-            if (states + (_empty?.Fill(last.Watermark, watermark, cancellationToken) ?? 0) > 0 || former.Count > 0)
+            var empty = IsTotal ? _empty?.Fill(former, cancellationToken) : _empty?.Fill(last.Watermark, watermark, cancellationToken);
+            if (states + (empty ?? 0) > 0 || former.Count > 0)
             {
                 _isEmpty = false;
                 _final.Run(cancellationToken);

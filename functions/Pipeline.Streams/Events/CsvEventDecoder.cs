@@ -145,7 +145,7 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
                 AppendTime(values, column, micros, unit);
                 return true;
             case EventColumnType.Varchar when Utf8.IsValid(value)
-                && (values.Schema.JsonType is not { } type || JsonValues.Fits(value, type)):
+                && (values.Schema.JsonType is not { } type || type.Fits(value)):
                 values.Append(value);
                 return true;
             default:

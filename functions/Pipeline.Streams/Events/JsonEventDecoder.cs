@@ -146,7 +146,7 @@ internal sealed class JsonEventDecoder : EventDecoder
             var ahead = reader;
             ahead.Skip();
             var json = body[(int)reader.TokenStartIndex..(int)ahead.BytesConsumed];
-            return (jsonType is null || JsonValues.Fits(json, jsonType)) && values.TryAppend(json);
+            return (jsonType is null || jsonType.Fits(json)) && values.TryAppend(json);
         }
         if (values.Type != EventColumnType.Varchar || !reader.ValueIsEscaped)
             return TryAppend(token, reader.ValueSpan, column, values);

@@ -77,9 +77,10 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
     private bool HasSameEvents(int source)
     {
         var (before, after) = (SourceOf(old.Definition.Spec, source), SourceOf(document, source));
-        var (known, columns) = (before.GetProperty("columns"), after.GetProperty("columns"));
+        var known = old.Spec.Sources[source].Columns;
         return Array.TrueForAll(s_meaning, field => Same(before, after, field)) && old.Spec.State.Ttl == changed.Spec.State.Ttl
-            && columns.EnumerateObject().All(c => !known.TryGetProperty(c.Name, out var own) || JsonElement.DeepEquals(own, c.Value));
+            && changed.Spec.Sources[source].Columns.All(column =>
+                known.All(own => own.Name != column.Name || (own.Type == column.Type && own.Path.SequenceEqual(column.Path))));
     }
 
     private bool HasSameRows(int source) =>

@@ -105,15 +105,28 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     }
 
     /// <inheritdoc/>
+    public async Task DrainAsync(CancellationToken cancellationToken)
+    {
+        await CommitAllAsync(cancellationToken);
+        if (await Mode.IdleAsync(services.Time.GetUtcNow() - session.State.LastArrival, cancellationToken))
+            await CommitIntakeAsync(idle: true, cancellationToken);
+    }
+
+    /// <inheritdoc/>
     public async Task FinishAsync(CancellationToken cancellationToken)
+    {
+        await CommitAllAsync(cancellationToken);
+        if (await Mode.FinishAsync(cancellationToken))
+            await CommitIntakeAsync(idle: true, cancellationToken);
+    }
+
+    private async Task CommitAllAsync(CancellationToken cancellationToken)
     {
         await CatchUpAsync(cancellationToken);
         await session.FollowReferencesAsync(cancellationToken);
         session.Totals.Hurry();
         if (_intake.IsDirty || session.Totals.IsOwing)
             await StepAsync(mustCommit: true, cancellationToken);
-        if (await Mode.FinishAsync(cancellationToken))
-            await CommitIntakeAsync(idle: true, cancellationToken);
     }
 
     private async Task TakeAsync(IReadOnlyList<StreamEvent> events, bool isBacklog, CancellationToken cancellationToken)
@@ -185,6 +198,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
             Marks = _intake.Mark is { } mark ? LogMark.Add(session.State.Marks, mark) : session.State.Marks,
             Watermark = _intake.Watermark,
             Counters = _intake.Counters,
+            CommitMarks = _stream.Compiled.IsShuffled ? CommitMark.Next(session.State) : null,
+            DeadLetters = DeadLetterShare.Next(session.State, _intake.Counters, services.Time.GetUtcNow()),
             LastArrival = idle ? session.State.LastArrival : _arrivedAt,
             Idle = idle,
         };

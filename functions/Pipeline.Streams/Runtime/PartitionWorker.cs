@@ -126,9 +126,11 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     }, cancellationToken);
 
     /// <summary>Emits all results of the events that the hub has, and has the sinks take them at once.</summary>
-    public Task FinishAsync(CancellationToken cancellationToken) => PostAsync(Command.Finish, async loaded =>
+    /// <param name="endsInput">Whether open windows are emitted too.</param>
+    /// <param name="cancellationToken">Cancels the work.</param>
+    public Task FinishAsync(bool endsInput, CancellationToken cancellationToken) => PostAsync(Command.Finish, async loaded =>
     {
-        await loaded.Processor.FinishAsync(cancellationToken);
+        await (endsInput ? loaded.Processor.FinishAsync(cancellationToken) : loaded.Processor.DrainAsync(cancellationToken));
         await loaded.Session.PublishAsync(cancellationToken, isLast: true);
         await loaded.Session.TidyAsync(cancellationToken);
     }, cancellationToken);
@@ -378,6 +380,9 @@ internal interface IPartitionProcessor
     /// <param name="isBehind">Whether the last call failed, so that events that were delivered are missing.</param>
     /// <param name="cancellationToken">Cancels the work.</param>
     Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken);
+
+    /// <summary>Processes what the hub has, and emits what is due then, however recent the last output is.</summary>
+    Task DrainAsync(CancellationToken cancellationToken);
 
     /// <summary>Processes what the hub has, and emits all open windows, as at the end of the input. Later events correct them.</summary>
     Task FinishAsync(CancellationToken cancellationToken);

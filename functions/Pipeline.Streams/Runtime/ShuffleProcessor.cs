@@ -58,6 +58,15 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     }
 
     /// <inheritdoc/>
+    public async Task DrainAsync(CancellationToken cancellationToken)
+    {
+        await CountSendersAsync(cancellationToken);
+        await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
+        session.Totals.Hurry();
+        await TickAsync(isFirst: false, isBehind: false, cancellationToken);
+    }
+
+    /// <inheritdoc/>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
         await CountSendersAsync(cancellationToken);
@@ -260,9 +269,14 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private bool HasWaitedEnough => services.Time.GetUtcNow() - _wokeAt >= session.Stream.Spec.Watermark.Idle;
 
     // After a handover, the first output waits until every sender has caught up: sinks must not lose rows that are about to return.
-    private long? TotalsTime() => session.Stream.Definition.CatchUpTo is null ? Latest()
+    private long? TotalsTime() => session.Stream.Definition.CatchUpTo is null ? Latest() ?? TimeWithoutEvents
         : session.State.Results.Count > 0 || (HasHeardAll && _sources.Values.All(s => s.Idle || s.Watermark is not null)) ? Latest() ?? 0
         : null;
+
+    // A total without GROUP BY has a row once all senders have said that they have no events.
+    private long? TimeWithoutEvents =>
+        session.Stream.Query is { IsTotal: true, State.EmptyStateSql: not null }
+        && HasHeardAll && _sources.Values.All(s => s.Idle) ? 0 : null;
 
     private long? Latest() => _sources.Values.Where(s => s.Watermark > Never).Max(s => s.Watermark);
 

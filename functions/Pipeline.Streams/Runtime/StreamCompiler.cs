@@ -41,7 +41,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         {
             if (await StreamingViews.FindPartAsync(datasets, dataset, ct) is not { Stream.Kind: StreamPartKind.View }) continue;
             warnings.Add($"The join with '{dataset}' can lose rows: events meet a copy of that view that is seconds old, and "
-                + "are not joined again when it changes. Join the view's sources instead.");
+                + "are not joined again when it changes. Join it in a CREATE MATERIALIZED VIEW or CREATE SINK, which follows it.");
         }
 
         return warnings;

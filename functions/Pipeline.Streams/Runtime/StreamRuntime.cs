@@ -72,7 +72,13 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     /// <summary>Gives out all open windows of a stream, as at the end of its input. Events that still come correct them.</summary>
     /// <returns>Whether there is such a stream.</returns>
     /// <exception cref="ConflictException">It is paused.</exception>
-    public async Task<bool> FlushAsync(string name, CancellationToken cancellationToken)
+    public Task<bool> FlushAsync(string name, CancellationToken cancellationToken) => FlushAsync(name, endsInput: true, cancellationToken);
+
+    /// <summary>Has a stream take the events that its hubs have, and its sinks all that is due then. Open windows stay open.</summary>
+    /// <inheritdoc cref="FlushAsync(string, CancellationToken)" path="/returns|/exception"/>
+    internal Task<bool> CatchUpAsync(string name, CancellationToken ct) => FlushAsync(name, endsInput: false, ct);
+
+    private async Task<bool> FlushAsync(string name, bool endsInput, CancellationToken cancellationToken)
     {
         // Another instance may just have changed or resumed it.
         _catalog.Invalidate();
@@ -82,12 +88,12 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             throw new ConflictException($"Stream '{name}' is paused and is not processing events. Resume it first.");
         try
         {
-            await FinishAsync(stream, cancellationToken);
+            await FinishAsync(stream, endsInput, cancellationToken);
         }
         catch (TableTruncatedException reached)
         {
             await TruncateAsync(stream, reached, cancellationToken);
-            return await FlushAsync(name, cancellationToken);
+            return await FlushAsync(name, endsInput, cancellationToken);
         }
         catch (Exception e) when (e is StreamFencedException or PartitionInterruptedException)
         {
@@ -95,7 +101,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             _catalog.Invalidate();
             if ((await FindAsync(name, 0, cancellationToken))?.ETag == stream.ETag)
                 throw;
-            return await FlushAsync(name, cancellationToken);
+            return await FlushAsync(name, endsInput, cancellationToken);
         }
         catch (Exception e) when (e is SqlExecutionException or SqlMemoryException or SqlException)
         {
@@ -111,7 +117,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     {
         try
         {
-            await FinishAsync(stream, cancellationToken);
+            await FinishAsync(stream, endsInput: true, cancellationToken);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -165,25 +171,25 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         Scheduler.AdoptSoon();
     }
 
-    private async Task FinishAsync(ActiveStream stream, CancellationToken cancellationToken)
+    private async Task FinishAsync(ActiveStream stream, bool endsInput, CancellationToken cancellationToken)
     {
         Scheduler.Start();
         var inputs = await stream.InputsAsync(_services.Log, cancellationToken);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelPartitions, CancellationToken = cancellationToken };
         foreach (var stage in (IEnumerable<StreamPlace>[])[inputs.Select(p => stream.Place(StreamStage.Input, p)), stream.Shuffles])
         {
-            await Parallel.ForEachAsync(
-                stage, options, async (place, token) => await Workers.CallAsync(stream, place, w => FinishAsync(w, token), token));
+            await Parallel.ForEachAsync(stage, options,
+                async (place, token) => await Workers.CallAsync(stream, place, w => FinishAsync(w, endsInput, token), token));
         }
     }
 
     // A partition that was taken over only for this goes back to the instance that receives its events.
-    private async Task FinishAsync(PartitionWorker worker, CancellationToken cancellationToken)
+    private async Task FinishAsync(PartitionWorker worker, bool endsInput, CancellationToken cancellationToken)
     {
         var wasOwner = worker.IsOwner;
         try
         {
-            await worker.FinishAsync(cancellationToken);
+            await worker.FinishAsync(endsInput, cancellationToken);
         }
         finally
         {

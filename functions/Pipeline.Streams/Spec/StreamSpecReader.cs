@@ -19,7 +19,7 @@ internal static class StreamSpecReader
 
     // Computed, as the fields below read it while they are made, perhaps before this class.
     private static string[] Types =>
-        ["BOOLEAN", "BIGINT", "DOUBLE", "DECIMAL", "VARCHAR", "TIMESTAMP", "DATE", "JSON", "VARCHAR[]", "BIGINT[]"];
+        ["BOOLEAN", "BIGINT", "DOUBLE", "DECIMAL", "VARCHAR", "TIMESTAMP", "DATE", "JSON", "VARCHAR[]", "BIGINT[]", "STRUCT(a BIGINT)"];
 
     private static readonly Fields Own = new(new SpecTable());
 
@@ -337,11 +337,12 @@ internal static class StreamSpecReader
         public static readonly SpecField<SpecReader?> Csv = FormatTable.Section("csv", CsvTable, "Delimited text (CSV).");
 
         private static readonly SpecTable ColumnTable = new();
-        public static readonly SpecField<string?> TypeOfColumn = ColumnTable.Text("type", TypeAbout, required: true, maxLength: 40);
+        public static readonly SpecField<string?> TypeOfColumn = ColumnTable.Text("type", TypeAbout, required: true,
+            maxLength: NestedTypes.MaxLength);
         public static readonly SpecField<string?> PathOfColumn = ColumnTable.Text("path", "The value's path in the event, such as $.order.size; for CSV, the column header.", maxLength: 500);
         private static readonly SpecTable ColumnsTable = new();
         private static readonly SpecTable AnyColumn = ColumnsTable.OfAnyName();
-        public static readonly SpecField<string?> ColumnType = AnyColumn.Text("column", TypeAbout, maxLength: 40);
+        public static readonly SpecField<string?> ColumnType = AnyColumn.Text("column", TypeAbout, maxLength: NestedTypes.MaxLength);
         public static readonly SpecField<SpecReader?> Column = AnyColumn.Section("column", ColumnTable);
 
         private static readonly SpecTable EventTimeTable = new();

@@ -26,6 +26,14 @@ internal sealed record PartitionState
     /// <summary>Where in the log events of a time are; empty in states of earlier versions.</summary>
     public IReadOnlyList<LogMark> Marks { get; init; } = [];
 
+    /// <summary>Of a partition that sends to the shuffle, some of its earlier commits; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CommitMark>? CommitMarks { get; init; }
+
+    /// <summary>The dead letters among its latest events; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DeadLetterShare? DeadLetters { get; init; }
+
     /// <summary>The columns that none of its events has had; null before the first event.</summary>
     public IReadOnlyList<string>? EmptyColumns { get; init; }
 

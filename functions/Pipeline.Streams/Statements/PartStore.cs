@@ -28,11 +28,16 @@ internal sealed class PartStore(DatasetCatalog datasets, TableCommitter tables)
 
         await tables.CommitAsync(name, table =>
         {
-            var stored = table is null ? null : StreamingViews.ToJson(StreamingViews.Of(table) ?? throw Taken(name));
+            var refreshed = ViewState.Of(table) is null ? null : table;
+            var stored = table == refreshed ? null : StreamingViews.ToJson(StreamingViews.Of(table) ?? throw Taken(name));
             return stored == StreamingViews.ToJson(definition) ? null : new TableChange(table is null ? "CREATE TABLE" : "ALTER TABLE")
             {
                 Columns = ParquetCarrier.WithStoredNames(definition.Stream.Columns),
                 StreamingView = definition,
+                // A view that was refreshed until now gets all its rows from its stream.
+                IsWhole = refreshed is not null,
+                PartitionBy = refreshed is null ? null : [],
+                Removed = [.. refreshed?.Files.Values ?? []],
                 Sources = [.. definition.Tables.Values.Distinct().Select(dataset => new DataSource(DataUse.Dataset(dataset)))],
             };
         }, ct);

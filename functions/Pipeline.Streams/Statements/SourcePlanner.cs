@@ -44,6 +44,14 @@ internal sealed class SourcePlanner(StreamCompiler compiler, SourceSetup setup, 
         };
     }
 
+    /// <summary>The columns of a spec's result.</summary>
+    /// <exception cref="SpecException">It is not valid.</exception>
+    public async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(JsonObject spec, CancellationToken ct)
+    {
+        await using var compiled = await compiler.CompileAsync("view", JsonSerializer.SerializeToElement(spec), null, ct);
+        return compiled.Result;
+    }
+
     /// <summary>Creates the source's hub, if that is a new local one.</summary>
     public async Task CreateHubAsync(StreamPart source, CancellationToken ct)
     {
@@ -84,8 +92,9 @@ internal sealed class SourcePlanner(StreamCompiler compiler, SourceSetup setup, 
             throw new SpecException("", $"Columns are inferred from JSON objects, or from CSV with a header and its format. {Declare}");
 
         var eventTime = JobNode.TextOf(options["eventTime"]) ?? "";
-        options["columns"] = new JsonObject(shape.Columns.Select(column =>
-            KeyValuePair.Create(column.Name, (JsonNode?)(NameScope.Same(column.Name, eventTime) ? "TIMESTAMP" : column.Type))));
+        var nested = shape.Format.IsCsv ? [] : NestedTypes.Infer(sample);
+        options["columns"] = new JsonObject(shape.Columns.Select(column => KeyValuePair.Create(column.Name,
+            (JsonNode?)(NameScope.Same(column.Name, eventTime) ? "TIMESTAMP" : nested.GetValueOrDefault(column.Name, column.Type)))));
         return sample.Count;
     }
 

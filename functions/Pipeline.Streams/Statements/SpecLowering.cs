@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Sql;
 
@@ -11,18 +12,45 @@ namespace Pipeline.Streams;
 internal sealed class SpecLowering(IReadOnlyDictionary<string, ViewDefinition> parts)
 {
     /// <summary>The views and sinks whose streams depend on a name.</summary>
-    public IEnumerable<string> OwnersOfStreams(string name) => parts[name].Stream!.Kind switch
+    public IEnumerable<string> OwnersOfStreams(string name) => parts[name].Stream!.Kind == StreamPartKind.ViewSink
+        ? parts[name].Tables.Values.Where(parts.ContainsKey)
+        : Dependents(name).Where(dependent => parts[dependent].Stream!.HasOwnStream());
+
+    /// <summary>A part, and all whose inlined queries read it.</summary>
+    public List<string> Dependents(string name)
     {
-        StreamPartKind.Source => ReadersOf(name).Where(reader => parts[reader].Stream!.HasOwnStream()),
-        StreamPartKind.ViewSink => parts[name].Tables.Values.Where(parts.ContainsKey),
-        _ => [name],
-    };
+        List<string> found = [name];
+        for (var i = 0; i < found.Count; i++)
+        {
+            var read = parts[found[i]];
+            found.AddRange(ReadersOf(found[i]).Except(found).Where(reader => parts[reader].Stream!.Kind != StreamPartKind.ViewSink
+                && (read.Stream!.Kind == StreamPartKind.Source || InlinedQuery.Follows(parts[reader], read))).ToList());
+        }
+
+        return found;
+    }
 
     /// <summary>The spec of a view's or a sink's stream.</summary>
+    /// <param name="name">The view or the sink.</param>
+    /// <param name="stored">The spec that its stream has; null if there is none.</param>
+    /// <param name="isDefined">Whether a statement is defining it, so that a star stands for the columns that its sources have now.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <exception cref="SpecException">Its sources cannot be read by one stream.</exception>
+    public async Task<JsonObject> LowerAsync(string name, JsonElement? stored, bool isDefined, CancellationToken ct)
+    {
+        var spec = Lower(name);
+        var query = (string)spec["query"]!;
+        new SourceColumns(query, await UnnamedColumns.AreReadAsync(query, ct), expandsStars: isDefined)
+            .Narrow(spec, stored is { } json ? JsonObject.Create(json) : null);
+        return spec;
+    }
+
+    /// <summary>The same with all columns of its sources. That of a plain view has no sinks.</summary>
     /// <exception cref="SpecException">Its sources cannot be read by one stream.</exception>
     public JsonObject Lower(string name)
     {
-        var owner = parts[name];
+        var inlined = InlinedQuery.Of(name, parts);
+        var owner = parts[name] with { Query = inlined.Query, Tables = inlined.Tables };
         var inputs = owner.Tables.ToLookup(table => parts.GetValueOrDefault(table.Value)?.Stream!.Kind == StreamPartKind.Source);
         var sources = inputs[true].ToList();
         if (sources.Count == 0)
@@ -38,10 +66,11 @@ internal sealed class SpecLowering(IReadOnlyDictionary<string, ViewDefinition> p
         spec["from"] = "earliest";
         foreach (var field in PartOptions.OfStream.Where(options.ContainsKey)) spec[field] = Take(options, field);
 
+        if (owner.Stream.Kind == StreamPartKind.PlainView) return spec;
         if (owner.Stream.Kind == StreamPartKind.View) options.Insert(0, "dataset", name);
         var sinks = ReadersOf(name).Where(reader => parts[reader].Stream!.Kind == StreamPartKind.ViewSink).Select(OptionsOf);
         spec["sinks"] = new JsonArray([options, .. sinks]);
-        spec[DefinedBy.Field] = new DefinedBy(name, [.. sources.Select(source => source.Value).Distinct()]).ToJson();
+        spec[DefinedBy.Field] = new DefinedBy(name, [.. sources.Select(source => source.Value).Union(inlined.Views)]).ToJson();
         return spec;
     }
 

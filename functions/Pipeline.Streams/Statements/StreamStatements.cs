@@ -44,13 +44,13 @@ internal sealed class StreamStatements(
         var owners = all.ContainsKey(part.Name) ? new SpecLowering(all).OwnersOfStreams(part.Name).ToList() : [];
         try
         {
-            foreach (var owner in owners) await ApplyAsync(owner, without: [], ct);
+            foreach (var owner in owners) await ApplyAsync(owner, without: [], isDefined: owner == part.Name, ct);
         }
         catch (SpecException e)
         {
             // Something has changed since the statement was planned.
             await store.RestoreAsync(part.Name, before, ct);
-            foreach (var owner in owners) await ApplyAsync(owner, without: [], ct);
+            foreach (var owner in owners) await ApplyAsync(owner, without: [], isDefined: false, ct);
             throw PartOptions.InStatement(e);
         }
     }
@@ -60,10 +60,33 @@ internal sealed class StreamStatements(
         foreach (var (name, definition) in parts)
         {
             if (definition.Stream!.Kind == StreamPartKind.ViewSink)
-                await ApplyAsync(definition.Tables.Values.Single(), without: parts, ct);
+                await ApplyAsync(definition.Tables.Values.Single(), without: parts, isDefined: false, ct);
             else if (await FindSpecAsync(name, ct) is { } spec && DefinedBy.Of(spec)?.Name == name)
                 await streams.DeleteAsync(StreamingViews.StreamOf(name), ct);
         }
+    }
+
+    public async Task<IReadOnlyList<string>> FlushAsync(string? view, CancellationToken ct)
+    {
+        AccessContext.Leave();
+        var owners = (await store.ListAsync(ct)).Where(part => part.Value.Stream!.HasOwnStream() && (view ?? part.Key) == part.Key);
+        var behind = new List<string>();
+        foreach (var owner in owners.Select(part => part.Key).Order(StringComparer.Ordinal))
+        {
+            var stream = StreamingViews.StreamOf(owner);
+            try
+            {
+                if (await runtime.CatchUpAsync(stream, ct)) continue;
+            }
+            catch (Exception e) when (e is ConflictException or IConflict or EventHubException or InvalidOperationException)
+            {
+                // The message may quote data, which the stream's state shows to those who may read it.
+            }
+
+            behind.Add($"'{owner}' lacks events, because its stream is paused or failing. See 'pipeline stream {stream}'.");
+        }
+
+        return behind;
     }
 
     /// <summary>Checks that a stream may be changed by a spec, or deleted. Its view would otherwise go stale without a word.</summary>
@@ -75,6 +98,9 @@ internal sealed class StreamStatements(
         if ((await store.FindAsync(name, ct))?.Stream!.Noun() is { } noun)
             throw new ConflictException($"The stream '{stream}' belongs to the {noun} '{name}'. Replace or drop that with SQL.");
     }
+
+    private static string Lookup(string table) => $"The join with the table '{table}' is a lookup: an event meets the rows that it has "
+        + "then. To have all rows follow its changes, join a source with a primary key.";
 
     private static bool IsSame(JsonElement? stored, JsonObject spec) =>
         stored is { } json && JsonElement.DeepEquals(json, JsonSerializer.SerializeToElement(spec));
@@ -106,6 +132,7 @@ internal sealed class StreamStatements(
         var all = await store.ListAsync(ct);
         var replaced = all.GetValueOrDefault(name);
         var part = PartOptions.Normalize(definition.Stream!) with { CreatedAt = replaced?.Stream!.CreatedAt ?? time.GetUtcNow() };
+        part = part with { InlinesViews = part.Kind is not (StreamPartKind.Source or StreamPartKind.ViewSink) };
         var report = new Report([], []);
         if (part.Kind == StreamPartKind.ViewSink) EnsureFollowsView(definition, replaced, all);
         if (part.Kind == StreamPartKind.Source)
@@ -116,17 +143,19 @@ internal sealed class StreamStatements(
 
         all[name] = definition with { Stream = part };
         var lowering = new SpecLowering(all);
+        if (part.Kind == StreamPartKind.PlainView) part = part with { Columns = await sources.DescribeAsync(lowering.Lower(name), ct) };
         foreach (var owner in lowering.OwnersOfStreams(name))
         {
+            var isOwn = owner == name || part.Kind == StreamPartKind.ViewSink;
             try
             {
-                var columns = await TryOutAsync(owner, lowering.Lower(owner), part, report, ct);
+                var columns = await TryOutAsync(owner, name, all, report, ct);
                 EnsureKeepsColumns(owner == name ? replaced?.Stream : all[owner].Stream, columns, mayGain: owner == name);
-                if (part.Kind != StreamPartKind.Source) part = part with { Columns = columns };
+                if (isOwn) part = part with { Columns = columns };
             }
-            catch (SpecException e) when (part.Kind == StreamPartKind.Source)
+            catch (SpecException e) when (!isOwn)
             {
-                throw PartOptions.InStatement(e, $"'{owner}' reads this source. ");
+                throw PartOptions.InStatement(e, $"'{owner}' reads this {part.Noun()}. ");
             }
         }
 
@@ -134,13 +163,19 @@ internal sealed class StreamStatements(
     }
 
     // Returns the columns of the stream's result.
-    private async Task<List<ColumnSchema>> TryOutAsync(string owner, JsonObject spec, StreamPart changed, Report report,
-        CancellationToken ct)
+    private async Task<List<ColumnSchema>> TryOutAsync(
+        string owner, string name, Dictionary<string, ViewDefinition> all, Report report, CancellationToken ct)
     {
+        var changed = all[name].Stream!;
         var stream = StreamingViews.StreamOf(owner);
         var stored = await FindSpecAsync(owner, ct);
         if (stored is { } other && DefinedBy.Of(other)?.Name != owner)
             throw new SpecException("", $"A spec has defined a stream '{stream}'. Choose another name, or delete that stream first.");
+        var known = stored is { } running ? DefinedBy.Of(running)!.Sources : [];
+        await new InliningCheck(streams).EnsureAsync(owner, all, known, ct);
+        var spec = await new SpecLowering(all).LowerAsync(owner, stored, isDefined: owner == name, ct);
+        if (owner == name)
+            report.Notices.AddRange(spec["tables"]?.AsObject().Select(table => Lookup((string)table.Value!)).Distinct() ?? []);
         var (view, isNew) = await streams.PutAsync(stream, JsonSerializer.SerializeToUtf8Bytes(spec), isTrial: true, ct);
         report.Show($"Stream {stream}: {view.Change}", spec);
         report.Notes.AddRange(view.Plan!);
@@ -158,15 +193,16 @@ internal sealed class StreamStatements(
         return [.. view.Columns!.Select(column => new ColumnSchema(column.Name, column.Type))];
     }
 
-    private async Task ApplyAsync(string owner, IReadOnlyList<NamedStreamPart> without, CancellationToken ct)
+    private async Task ApplyAsync(string owner, IReadOnlyList<NamedStreamPart> without, bool isDefined, CancellationToken ct)
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var all = await store.ListAsync(ct);
             foreach (var dropped in without) all.Remove(dropped.Name);
             if (!all.ContainsKey(owner)) return;
-            var spec = new SpecLowering(all).Lower(owner);
-            if (IsSame(await FindSpecAsync(owner, ct), spec)) return;
+            var stored = await FindSpecAsync(owner, ct);
+            var spec = await new SpecLowering(all).LowerAsync(owner, stored, isDefined, ct);
+            if (IsSame(stored, spec)) return;
             try
             {
                 await streams.PutAsync(StreamingViews.StreamOf(owner), JsonSerializer.SerializeToUtf8Bytes(spec), isTrial: false, ct);

@@ -13,7 +13,8 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         foreach (var place in await states.PlacesAsync(stream.Name, stream.Generation, ct))
             stored[place] = (await states.LoadAsync(place, ct)).State;
         var sources = await Task.WhenAll(stream.Hubs.Select((_, source) => LagsAsync(stream, source, stored, ct)));
-        var lags = sources.SelectMany(source => source.Lags).ToDictionary();
+        var lags = sources.SelectMany(source => source.Lags)
+            .ToDictionary(lag => lag.Key, lag => lag.Value + InShuffle(stream, lag.Key, stored));
 
         // Events may wait for a partition that has not begun.
         var partitions = stored.Keys.Union(lags.Where(lag => lag.Value > 0).Select(lag => lag.Key))
@@ -26,6 +27,8 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var samples = stored.Where(one => one.Value.KeySample is not null).Select(one => (one.Key.Partition, one.Value.KeySample!));
         if (KeySample.Compare([.. samples], now) is { } split)
             alarms.Add(split);
+        if (DeadLetterShare.Alarm(stream, stored.Where(one => one.Key.Stage == StreamStage.Input), now) is { } unreadable)
+            alarms.Add(unreadable);
         var active = (await catalog.StreamsAsync(ct)).FirstOrDefault(one => one.Name == stream.Name);
         if (active is not null && DefectOf(active) is { } defect)
             alarms.Add(new StreamAlarm(StreamAlarm.OutdatedPlan, defect, stream.UpdatedAt));
@@ -75,6 +78,16 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var range = await log.RangeAsync(hub, HubPartition.Of(number).Partition, CancellationToken.None);
         var next = last >= 0 ? last + 1 : await ReplayStart.FirstAsync(stream.From, hub, number, range, log, CancellationToken.None);
         return Math.Max(0, range.Last + 1 - Math.Max(next, range.First));
+    }
+
+    // The events of an input partition that the slowest partition of the shuffle has yet to take.
+    private static long InShuffle(StreamDefinition stream, StreamPlace input, Dictionary<StreamPlace, PartitionState> stored)
+    {
+        if (stream.ShufflePartitions == 0 || !stored.TryGetValue(input, out var sender)) return 0;
+        var taken = Enumerable.Range(0, stream.ShufflePartitions)
+            .Select(partition => stored.GetValueOrDefault(input with { Stage = StreamStage.Shuffle, Partition = partition }))
+            .Min(receiver => receiver?.Sources.GetValueOrDefault(input.Partition)?.Commit ?? 0);
+        return CommitMark.EventsAfter(sender, taken);
     }
 
     private static string? DefectOf(ActiveStream stream)

@@ -15,7 +15,7 @@ public sealed partial class RecursionTests
 
         // The depth of their input was limited when it was read.
         "ArrowCells", "ArrowTable", "BinaryValues.Of", "ClassicNetCdfReader.Read", "DurableFolder.Create", "IncrementalSteps.JobsOf",
-        "JobVolunteers.Check", "JsonEventDecoder.ReadObject", "JsonShape", "LocalStateEraser.RedactStrings", "NestedSpeller",
+        "JobVolunteers.Check", "JsonEventDecoder.ReadObject", "JsonShape", "JsonType", "LocalStateEraser.RedactStrings", "NestedSpeller",
         "ResidualLayer", "SpecFile.get_UsesModel", "TextValues.Of", "TypeChooser.Infer", "WorkflowGraph.get_Size", "WorkflowGraph.Use",
 
         // They halve their input, or descend a balanced tree.

@@ -1,10 +1,10 @@
-using Pipeline.Tests.Governance;
+using System.Net.Http.Json;
 
 namespace Pipeline.Tests.Streams;
 
 /// <summary>Sources, views over them, and sinks, from the command line.</summary>
 [Trait("Tier", "Full")]
-public sealed class StreamStatementTests : GovernedApp
+public sealed class StreamStatementTests : StreamingApp
 {
     private const string Clicks = "create or replace source clicks (page string, n int) with (hub = 'events')";
     private const string PerPage = "create materialized view per_page as select page, sum(n) as n from clicks group by page";
@@ -120,40 +120,46 @@ public sealed class StreamStatementTests : GovernedApp
     }
 
     [Fact]
-    public async Task Source_JoinedWithALiveView_IsWarnedOfAtOnce()
+    public async Task View_InPostgresDialect_HasPostgresMeaning_UnlessItIsStoredWithThatText()
     {
-        const string Warning = "The join with 'per_page' can lose rows";
-        const string Join = "select page, clicks.n from clicks join per_page using (page)";
+        const string Halves = "select url ~ 'cart' as hit, n / 2 as half from s";
+        await SqlAsync(
+            "create source s (url text, n int, t timestamp) with (hub = 'events', event_time = 't')",
+            $"create materialized view old as {Halves}");
+        string[] statements =
+        [
+            $"create or replace materialized view old as {Halves}",
+            $"create materialized view v with (state.max_keys = 1000) as {Halves}",
+            $"create sink k with (dataset = 'copies') as {Halves}",
+            "create materialized view a as select window_start, max(n) / 2 as n from s group by tumble(t, '1 minute')",
+            "create materialized view b as select window_end, max(n / 2) as n from hop(s, t, interval '1 minute', interval '1 minute') "
+                + "group by window_end",
+        ];
+        foreach (var query in statements)
+        {
+            using var response = await Http.PostAsJsonAsync("query", new { query, dialect = "postgres" });
+            Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+        }
+
+        await Poll.UntilAsync(() => Http.GetStringAsync("streams"), streams => streams.Split("\"hub\"").Length == 6);
+        await SendAsync("""{"url": "/shop/cart", "n": 7, "t": "2026-01-05T08:00:00Z"}""");
+        foreach (var stream in (string[])["a", "b"]) await App.RunAsync("stream", "flush", stream);
+
+        await ExpectAsync("false,3.5", "from old");
+        await ExpectAsync("true,3 true,3", "from v union all from copies");
+        await ExpectAsync("3,3", "select a.n, b.n from a, b");
+    }
+
+    [Fact]
+    public async Task Join_WithATableOrInASpec_SaysThatItIsALookup()
+    {
         await SqlAsync(Clicks, PerPage, "create table pages as select 'a' as page");
         var spec = App.Write("spec.json", """
             { "name": "spec", "hub": "events", "columns": { "page": "VARCHAR" }, "tables": { "p": "per_page" },
               "query": "select page, n from events join p using (page)" }
             """);
 
-        Assert.Contains(Warning, await NoticesAsync($"create materialized view joined as {Join}"));
-        Assert.Contains(Warning, await NoticesAsync($"create sink copied with (dataset = 'copies') as {Join}"));
-        Assert.Contains(Warning, (await App.TryAsync("stream", "apply", spec)).Error);
-        Assert.DoesNotContain("lose rows", await NoticesAsync("create materialized view known as from clicks join pages using (page)"));
+        Assert.Contains("The join with 'per_page' can lose rows", (await App.TryAsync("stream", "apply", spec)).Error);
+        Assert.Contains("'pages' is a lookup", await NoticesAsync("create materialized view known as from clicks join pages using (page)"));
     }
-
-    private Task<string> SendAsync(params string[] events) =>
-        App.RunAsync("send", "events", App.Write("events.jsonl", string.Join('\n', events)));
-
-    private async Task<string> NoticesAsync(string sql)
-    {
-        var run = await App.TryAsync("query", sql);
-        Assert.True(run.ExitCode == 0, run.Error);
-        return run.Error;
-    }
-
-    private async Task RejectsAsync(string message, string sql)
-    {
-        var run = await App.TryAsync("query", sql);
-        Assert.True(run.ExitCode != 0 && run.Error.Contains(message, StringComparison.Ordinal), $"{sql}: {run.Error}");
-    }
-
-    // A sink's dataset exists once it has rows.
-    private Task<string> ExpectAsync(string expected, string sql) => Poll.UntilAsync(
-        async () => string.Join(' ', (await App.TryAsync("query", sql, "-o", "csv")).Out.TrimEnd().Split("\r\n").Skip(1)),
-        rows => rows == expected);
 }

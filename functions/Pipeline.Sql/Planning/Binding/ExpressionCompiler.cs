@@ -72,7 +72,7 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     {
         var (written, printed) = tree.IsQuery() ? (tree, ParseQuery(sql)) : (tree.Without("alias"), Parse([sql])[0]);
         if (TreeComparer.Difference(written, printed) is { } difference)
-            Gaps.PreventSplit($"the SQL that DuckDB generates differs from this query: {difference}");
+            Gaps.PreventSplit($"{PlanGaps.Misprinted}: {difference}");
         return sql;
     }
 
@@ -155,6 +155,10 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     /// <summary>A subquery with these columns and no rows.</summary>
     public static string Stub(IReadOnlyList<PlanColumn> columns) => columns.Count == 0 ? $"(SELECT 1 AS {SplitNames.None})"
         : $"({SqlText.EmptySelect(columns.Select(column => new ColumnSchema(column.Name, column.Type)))})";
+
+    /// <summary>A <see cref="Stub"/> that is empty even if it has no columns.</summary>
+    public static string NoRows(IReadOnlyList<PlanColumn> columns) =>
+        columns.Count == 0 ? $"(SELECT 1 AS {SplitNames.None} WHERE false)" : Stub(columns);
 
     private PlanColumn ColumnFor(SqlExpr value, string type, bool isRowWise)
     {

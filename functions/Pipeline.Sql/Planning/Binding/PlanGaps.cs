@@ -6,6 +6,7 @@ namespace Pipeline.Sql;
 /// </summary>
 internal sealed class PlanGaps(bool isForStream)
 {
+    public const string Misprinted = "the SQL that DuckDB generates differs from this query";
     public const string TooComplex = "it is too complex";
 
     /// <summary>Why the SELECT that is being bound must run as one statement; null if it can be split.</summary>

@@ -86,6 +86,17 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [LongData($"with w as ({Tens}) select lot, s from w a where not exists (from w b where a.s = b.s and b.n > a.n)", "as each closes")]
     [LongData("select kind, count(*) from (select kind, o.t from lots l join offers o on l.id = o.lot "
         + "and o.t between l.t and l.t + interval 20 seconds) group by kind, tumble(t, '30 seconds')", "tumbling")]
+    [InlineData("select v, id from (values (1), (2), (50)) t(v), lateral (select id from offers where lot = v order by t desc limit 2)",
+        "stores")]
+    [LongData("select v, n from (values (1), (2), (50)) t(v) left join lateral (select count(*) as n from offers where lot = v) on true",
+        "stores")]
+    [InlineData("select id from offers o union all select id from lots order by o.id", "reads all rows")]
+    [LongData("select id, n from offers, lateral (with recursive r(n) as (select lot union all select n - 4 from r where n > 4) from r)",
+        "reads all rows")]
+    [LongData("select lot % 3 as g, (select g + 1), count(*) from offers group by lot % 3", "")]
+    [LongData("select (lot, buyer) in (select (lot, buyer) from offers except select (1, 1)) as hit, id from offers", "")]
+    [InlineData("select count(*), sum(amount), count(distinct lot) from offers where amount > 100", "")]
+    [InlineData("select 'offer' from offers union all select 'lot' from lots", "each partition independently")]
     public async Task Query_OverPlainEvents_IsThatOfDuckDb(string query, string plan)
     {
         var random = new Random(query.Length);

@@ -15,13 +15,9 @@ public sealed class OtherDialectTests
         "t");
 
     [Theory]
-    [InlineData("select k from table(tumble(table events, descriptor(t), interval '1' minute)) group by k",
-        "tumble(t, interval '1' minute)", Grouped)]
     [InlineData("SELECT k FROM TABLE(HOP(DATA => TABLE events, TIMECOL => DESCRIPTOR(t), "
         + "SIZE => INTERVAL '10' MINUTES, SLIDE => INTERVAL '5' MINUTES))",
         "hop(t, INTERVAL '5' MINUTES, INTERVAL '10' MINUTES)", Grouped)]
-    [InlineData("select k from cumulate(table events, descriptor(`t`), interval '2' minutes, interval '1' hour)",
-        "cumulate(t, interval '2' minutes, interval '1' hour)", Grouped)]
     [InlineData("select k from table(session(table events partition by k, descriptor(t), interval '5' minutes))",
         "session(t, interval '5' minutes)", Grouped)]
     [InlineData("select tumble_start(t, interval '1' minute) from events group by tumble(t, interval '1' minute)", "window_start",

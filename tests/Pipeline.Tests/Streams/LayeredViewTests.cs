@@ -1,0 +1,102 @@
+namespace Pipeline.Tests.Streams;
+
+/// <summary>A view over live views equals its query over their tables, or says why it is refreshed.</summary>
+[Trait("Tier", "Full")]
+public sealed class LayeredViewTests : StreamingApp
+{
+    private const string Clicks = "create or replace source clicks (page string, n int) with (hub = 'events')";
+    private const string PerPage = "create or replace materialized view per_page as select page, sum(n) as n from clicks group by page";
+
+    // Each reads only those before it.
+    private static readonly (string Name, string Kind, string Query)[] s_layers =
+    [
+        ("large", "view", "select page, n from {clicks} where n > 2"),
+        ("per_page", "materialized view", "select page, sum(n) as n, count(*) as c from {large} group by page"),
+        ("shares", "materialized view", "select page, c.n, p.n as total from {clicks} c join {per_page} p using (page)"),
+        ("sizes", "materialized view", "with clicks as (select c % 3 as c from {per_page}) select c, count(*) from clicks group by c"),
+        ("busy", "materialized view", "select count(*) as pages from {per_page} where n > 12"),
+        ("pairs", "materialized view", "select page, count(*), max(c) from {shares} join {per_page} using (page) group by page"),
+    ];
+
+    [Fact]
+    public async Task Layers_EqualTheirQueries_UnderRandomEventsFieldsAndDefinitions()
+    {
+        var random = new Random(TestTier.Seed(1));
+        await SqlAsync(Clicks, "create table t_clicks (page text, n bigint)");
+        foreach (var layer in s_layers) await DefineAsync(layer);
+
+        for (var step = 0; step < TestTier.Count(2, 12); step++)
+        {
+            var events = Enumerable.Range(0, 8).Select(_ => (Page: $"p{random.Next(4)}", N: random.Next(10))).ToList();
+            await SendAsync([.. events.Select(one => $$"""{"page": "{{one.Page}}", "n": {{one.N}}, "f{{step}}": "text"}""")]);
+            await SqlAsync($"insert into t_clicks values {string.Join(", ", events.Select(one => $"('{one.Page}', {one.N})"))}");
+            if (step % 2 == 0) await SqlAsync($"create or replace source clicks (f{step} int, page text, n int) with (hub = 'events')");
+            else await DefineAsync(s_layers[0] with { Query = $"select page, n from {{clicks}} where n > {random.Next(3, 7)}" });
+
+            await SqlAsync("flush");
+
+            foreach (var (name, _, _) in s_layers.Skip(1))
+                Assert.Equal(await App.QueryAsync($"from t_{name} order by all"), await App.QueryAsync($"from {name} order by all"));
+        }
+
+        await RejectsAsync("is a view over a source", "from large");
+        await RejectsAsync("Drop it first", "create or replace view large as select 'a' as page, 1 as n");
+        await RejectsAsync("cannot read itself", "create or replace view large as select page, n from per_page union all from clicks");
+        await RejectsAsync("'per_page'", "drop view large");
+        await SqlAsync("drop view large cascade");
+        Assert.DoesNotContain("pairs", await Http.GetStringAsync("streams"));
+    }
+
+    [Fact]
+    public async Task View_ThatCannotFollow_IsRefreshedWithAWarning_UntilItIsReplaced()
+    {
+        await SendAsync("""{"page": "a", "n": 2}""");
+        await SqlAsync(Clicks, PerPage, "create materialized view short with (state.ttl = '1h') as select count(*) as n from clicks");
+        await SqlAsync("flush");
+
+        Assert.Contains("has no schedule", await NoticesAsync("create materialized view copy check (n > 0) as from per_page"));
+        Assert.Contains("another state.ttl", await NoticesAsync("create materialized view other as from short"));
+        await RejectsAsync("another state.ttl", "create materialized view joined as from clicks join short using (n)");
+        await SendAsync("""{"page": "a", "n": 3}""");
+        await SqlAsync("refresh materialized view per_page");
+        Assert.Equal("a,5 a,2", await App.QueryAsync("from per_page union all from copy order by n desc"));
+
+        Assert.Contains("CREATE OR REPLACE makes it", await NoticesAsync("create or refresh materialized view copy as from per_page"));
+        await SqlAsync("create or replace materialized view copy as select n + 1 as m from per_page");
+        Assert.Equal("6", await App.QueryAsync("from copy"));
+        await SendAsync("""{"page": "a", "n": 4}""");
+        await ExpectAsync("10", "from copy");
+
+        await App.RunAsync("stream", "pause", "copy");
+        await RejectsAsync("'copy' lacks events", "flush");
+    }
+
+    [Fact]
+    public async Task Flush_EmitsWindowsThatHaveEnded_AndLeavesTheOthersOpen()
+    {
+        await SqlAsync(
+            "create source clicks (page text, time timestamp) with (hub = 'events', event_time = 'time', partition_key = 'page')",
+            "create materialized view minutes as select page, window_start, count(*) as n "
+                + "from tumble(clicks, time, interval '1' minute) group by page, window_start",
+            "create materialized view peaks as select page, max(n) as n from minutes group by page",
+            "create materialized view none as select count(*) from clicks where page = 'b'",
+            "flush");
+        Assert.Equal("0", await App.QueryAsync("from none"));
+        var times = ((string[])["00:10", "00:20", "01:10"]).Select(time => $$"""{"page": "a", "time": "2026-01-05T08:{{time}}Z"}""");
+        await App.RunAsync("send", "events", App.Write("events.jsonl", string.Join('\n', times)), "--partition-key", "page");
+
+        await SqlAsync("flush");
+
+        Assert.Equal("2", await App.QueryAsync("select n from minutes"));
+        Assert.Equal("a,2", await App.QueryAsync("from peaks"));
+    }
+
+    // The view, and its twin over the table of all events.
+    private Task DefineAsync((string Name, string Kind, string Query) layer)
+    {
+        var query = layer.Query.Replace("}", "", StringComparison.Ordinal);
+        return SqlAsync(
+            $"create or replace {layer.Kind} {layer.Name} as {query.Replace("{", "", StringComparison.Ordinal)}",
+            $"create or replace view t_{layer.Name} as {query.Replace("{", "t_", StringComparison.Ordinal)}");
+    }
+}
