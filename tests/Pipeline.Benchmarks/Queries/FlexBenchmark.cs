@@ -18,7 +18,7 @@ internal sealed class FlexBenchmark : IBenchmark
         }
 
         return await FlexInstance.RunAsync(
-            (client, monitor) => new SuiteRun(settings, client, (id, token) => client.WaitAsync(id, null, token), monitor)
+            flex => new SuiteRun(settings, flex.Client, (id, token) => flex.Client.WaitAsync(id, null, token), flex.Monitor)
                 .RunAsync(run.Output, cancellationToken),
             run.Output, cancellationToken);
     }

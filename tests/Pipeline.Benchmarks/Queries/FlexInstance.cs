@@ -8,11 +8,14 @@ namespace Pipeline.Benchmarks.Queries;
 /// One process that is configured like a Flex Consumption instance of 2 GB, with storage on Azurite. Memory and disk are measured, not
 /// capped, so a query that exceeds a limit fails and shows by how much.
 /// </summary>
-internal static class FlexInstance
+/// <param name="Client">The app.</param>
+/// <param name="Monitor">Measures its memory and disk.</param>
+/// <param name="ConnectionString">Its storage account.</param>
+internal sealed record FlexInstance(PipelineClient Client, InstanceMonitor Monitor, string ConnectionString)
 {
     /// <summary>Starts it, measures something with it, and says what it was.</summary>
     public static async Task<Figures> RunAsync(
-        Func<PipelineClient, InstanceMonitor, Task<Figures>> measure, TextWriter output, CancellationToken cancellationToken)
+        Func<FlexInstance, Task<Figures>> measure, TextWriter output, CancellationToken cancellationToken)
     {
         using var temp = new TemporaryFolder();
         using var storage = new TemporaryFolder();
@@ -30,7 +33,7 @@ internal static class FlexInstance
         var member = await cluster.AddAsync("flex", "tasks", cluster.Account.ConnectionString, core: 0, cancellationToken, environment);
         using var client = new PipelineClient(member.Http);
         var monitor = new InstanceMonitor(member.Process.Id, temp.Path);
-        var figures = await measure(client, monitor);
+        var figures = await measure(new FlexInstance(client, monitor, cluster.Account.ConnectionString));
         output.WriteLine(
             $"One process on one core, one task at a time, storage on Azurite. Limits: {PeakUsage.MaxMemoryMiB} MiB of resident memory " +
             $"and {PeakUsage.MaxTempMB} MB of temporary files.");

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Azure.Storage.Blobs;
 using Pipeline.Benchmarks.Measuring;
 using Pipeline.Client;
 
@@ -21,17 +22,18 @@ internal sealed class SortBenchmark : IBenchmark
     public string Summary => "sort and deduplicate 10 GB on Azurite, within the memory and disk of an Azure Flex instance";
 
     public Task<Figures> RunAsync(Run run, CancellationToken cancellationToken) =>
-        FlexInstance.RunAsync((client, monitor) => MeasureAsync(client, monitor, run, cancellationToken), run.Output, cancellationToken);
+        FlexInstance.RunAsync(flex => MeasureAsync(flex, run, cancellationToken), run.Output, cancellationToken);
 
-    private static async Task<Figures> MeasureAsync(PipelineClient client, InstanceMonitor monitor, Run run, CancellationToken ct)
+    private static async Task<Figures> MeasureAsync(FlexInstance flex, Run run, CancellationToken ct)
     {
+        var (client, monitor, account) = flex;
         var files = run.Quick ? 3 : 98;
         var distinct = files * RowsPerFile * 4L / 5;
-        var bytes = await UploadAsync(client, files, distinct, ct);
+        var bytes = await UploadAsync(new BlobContainerClient(account, "datasets"), files, distinct, ct);
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var (watching, clock) = (monitor.WatchAsync(ended.Token), Stopwatch.StartNew());
-        var spec = new { kind = "batch", tables = new { t = "t" }, query = "SELECT DISTINCT * FROM t ORDER BY k" };
+        var spec = new { kind = "batch", name = "sort", tables = new { t = "t" }, query = "SELECT DISTINCT * FROM t ORDER BY k" };
         var id = (await client.SubmitAsync(JsonSerializer.Serialize(spec), ct)).Id;
         await client.WaitAsync(id, null, ct);
         var seconds = clock.Elapsed.TotalSeconds;
@@ -51,8 +53,9 @@ internal sealed class SortBenchmark : IBenchmark
         return figures;
     }
 
-    private static async Task<long> UploadAsync(PipelineClient client, int files, long distinct, CancellationToken ct)
+    private static async Task<long> UploadAsync(BlobContainerClient datasets, int files, long distinct, CancellationToken ct)
     {
+        await datasets.CreateIfNotExistsAsync(cancellationToken: ct);
         using var folder = new TemporaryFolder();
         using var duckDb = new DuckDbPeer(new Dictionary<string, string>());
         var values = string.Join(", ", Enumerable.Range(1, Columns - 1).Select(i => $"(hash(k * {Columns} + {i}) >> 1)::BIGINT AS v{i}"));
@@ -63,7 +66,7 @@ internal sealed class SortBenchmark : IBenchmark
             var keys = $"SELECT range * {Prime} % {distinct} AS k FROM range({index * RowsPerFile}, {(index + 1) * RowsPerFile})";
             duckDb.Run($"COPY (SELECT k, {values} FROM ({keys})) TO {DuckDbPeer.Literal(file)} (DICTIONARY_SIZE_LIMIT 0)");
             bytes += new FileInfo(file).Length;
-            await client.UploadAsync("t", file, cancellationToken: ct);
+            await datasets.GetBlobClient($"t/{index:D3}.parquet").UploadAsync(file, ct);
             File.Delete(file);
         }
 
