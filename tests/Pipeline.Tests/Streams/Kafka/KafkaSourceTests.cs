@@ -178,7 +178,8 @@ public sealed class KafkaSourceTests : IDisposable
         _kafka.Send("trades", 3,
             [new Message<byte[]?, byte[]?> { Key = [1, 0], Value = """{"id":7,"time":"2026-01-31T12:00:05Z"}"""u8.ToArray() }]);
 
-        await SettleAsync(host, "pairs", 2);
+        await Poll.UntilAsync(
+            () => host.StateAsync("pairs"), state => state.Counters.Events == 2, MockKafka.Repeating(() => StepAsync(host)));
         await host.ShuffleAsync(new int[MockKafka.Partitions]);
 
         Assert.Equal(["""["A",256]"""], _bed.Sink.Rows());
