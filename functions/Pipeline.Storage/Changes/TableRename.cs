@@ -1,5 +1,3 @@
-using Pipeline.Sql;
-
 namespace Pipeline.Storage;
 
 /// <summary>

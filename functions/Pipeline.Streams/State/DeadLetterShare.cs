@@ -1,5 +1,3 @@
-using Pipeline.Client;
-
 namespace Pipeline.Streams;
 
 /// <summary>The dead letters among an input partition's latest events.</summary>

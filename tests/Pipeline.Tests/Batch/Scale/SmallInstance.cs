@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Pipeline.Batch;
-using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.Batch.Statements;
