@@ -3,8 +3,8 @@ namespace Pipeline.Storage;
 /// <summary>Decides which ranges of a file are asked for.</summary>
 internal static class RangePlanner
 {
-    // A request costs about as much time as reading this much.
-    private const long LargestGap = 128 << 10;
+    /// <summary>So many bytes between two chunks are fetched with them: a request costs about as much time.</summary>
+    public const long LargestGap = 128 << 10;
 
     // Small enough to share a large range among connections, large enough that requests do not count.
     private const long LargestRequest = 4 << 20;
