@@ -9,9 +9,12 @@ internal sealed record UnaggregatedRows(string Sql, string SampleSql)
     public const int SampleSize = 32_768;
 
     /// <summary>Whether a sample suggests that there are more possible keys than a task has rows.</summary>
-    /// <remarks>Of d equally likely keys, n rows repeat about n² / 2d. Keys that are clustered or skewed repeat more often.</remarks>
+    /// <remarks>
+    /// Of d equally likely keys, n rows repeat about n² / 2d. Keys that are clustered or skewed repeat more often. If more than one in
+    /// sixteen repeats, the smaller shuffle is worth the aggregation.
+    /// </remarks>
     public static bool AreBetter(long sampled, long distinct, long rows) =>
-        sampled > 0 && sampled - distinct < (double)sampled * sampled / (2 * Math.Max(2 * sampled, rows));
+        sampled > 0 && sampled - distinct < (double)sampled * sampled / (2 * Math.Max(8 * sampled, rows));
 }
 
 /// <summary>Writes the <see cref="UnaggregatedRows"/> of a scan whose groups are shuffled.</summary>
