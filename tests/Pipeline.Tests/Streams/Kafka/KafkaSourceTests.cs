@@ -68,7 +68,7 @@ public sealed class KafkaSourceTests : IDisposable
         }
 
         await using var last = Host();
-        await SettleAsync(last, "bars", 604);
+        await SettleAsync(last, "bars", 604, isShuffled: more.Length == 0);
         await last.ShuffleAsync(shuffled);
 
         Assert.Equal(_bed.Batch(StreamBed.BatchBars), _bed.Sink.Rows());
@@ -178,7 +178,7 @@ public sealed class KafkaSourceTests : IDisposable
         _kafka.Send("trades", 3,
             [new Message<byte[]?, byte[]?> { Key = [1, 0], Value = """{"id":7,"time":"2026-01-31T12:00:05Z"}"""u8.ToArray() }]);
 
-        await SettleAsync(host, "pairs", 2);
+        await SettleAsync(host, "pairs", 2, isShuffled: true);
         await host.ShuffleAsync(new int[MockKafka.Partitions]);
 
         Assert.Equal(["""["A",256]"""], _bed.Sink.Rows());
@@ -272,11 +272,11 @@ public sealed class KafkaSourceTests : IDisposable
         return host.TickAsync();
     }
 
-    // The tests pump the shuffle themselves, so its lag may remain.
-    private async Task SettleAsync(StreamHost host, string name, long events)
+    // The tests pump the shuffle afterwards, so all events of a shuffled stream still wait there.
+    private async Task SettleAsync(StreamHost host, string name, long events, bool isShuffled = false)
     {
         await Poll.UntilAsync(
-            () => host.StateAsync(name), state => state.Lag is not null && state.Counters.Events >= events,
+            () => host.StateAsync(name), state => state.Lag == (isShuffled ? events : 0) && state.Counters.Events >= events,
             MockKafka.Repeating(() => StepAsync(host)));
         await StepAsync(host);
         Assert.Equal(events, (await host.StateAsync(name)).Counters.Events);
