@@ -13,6 +13,9 @@ public sealed record BatchOptions(long? TaskSize, int ParallelTasks, long Memory
     /// <summary>Into how many partitions all tables that are joined, and all groups, are dealt; null lets the planner choose what to deal out, and into how many.</summary>
     public int? ShufflePartitions { get; init; }
 
+    /// <summary>The disk to which a task fetches its input, in bytes; null if it reads in place, or that is not known.</summary>
+    internal long? DiskBytes { get; init; }
+
     /// <summary>What holds where the spec is silent.</summary>
     public static BatchOptions Default { get; } = new(null, 64, 1024 * Megabyte, TimeSpan.FromMinutes(30));
 

@@ -84,6 +84,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var tables = lowered.Tables;
         if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
+        if (Disk is not null && !tables.Any(table => table.IsLocal))
+            lowered = lowered with { Spec = spec = spec with { Options = spec.Options with { DiskBytes = Disk.Bytes } } };
         var planner = QueryShortcuts.Of(job) is { } shortcuts ? queries.With(shortcuts) : queries;
         if (job.SkipsPruning) planner = queries.WithoutPruning;
         var query = spec.Query.Length == 0 ? null : await QueryAsync(planner, lowered, faults, cancellationToken);

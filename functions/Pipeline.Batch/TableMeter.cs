@@ -12,8 +12,12 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
     private const int Unpacked = 2;
     private const int Hashed = 16;
 
+    // The input, the output, and what is spilled between them.
+    private const int CopiesOnDisk = 4;
+
     /// <summary>Up to how many bytes of Parquet one task processes what would otherwise be shuffled.</summary>
-    public static long OneTaskBytes(BatchOptions options) => options.TaskSize ?? options.MemoryPerTask / Unpacked;
+    public static long OneTaskBytes(BatchOptions options) =>
+        options.TaskSize ?? Math.Min(options.MemoryPerTask / Unpacked, options.DiskBytes / CopiesOnDisk ?? long.MaxValue);
 
     public async Task<TableSizes> MeasureAsync(IReadOnlyList<TableRead> reads, CancellationToken cancellationToken)
     {

@@ -129,13 +129,13 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
         }
     }
 
-    // The part of a file that is fetched for some columns. Other files may differ, so it is not trusted below a sixteenth.
+    // The part of a file that some columns take. Other files may differ, so it is not trusted below a sixteenth.
     private async Task<double> ShareOfAsync(TableSchema table, DeltaAdd file, CancellationToken ct)
     {
         var footer = file.Footer ?? await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(before.Dataset, file), ct);
         var bytes = footer.RowGroups.SelectMany(group => footer.Columns.Zip(group.Chunks))
             .Where(chunk => table.Columns.Any(column => NameScope.Same(column.Name, chunk.First.Name)))
-            .Sum(chunk => chunk.Second.CompressedBytes + RangePlanner.LargestGap);
+            .Sum(chunk => chunk.Second.CompressedBytes);
         return Math.Clamp((double)bytes / Math.Max(1, file.Size), 1.0 / 16, 1);
     }
 
@@ -180,9 +180,7 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
     private static IEnumerable<List<DeltaAdd>> Groups(IEnumerable<DeltaAdd> files, double share = 1)
     {
         var bytes = 0L;
-        return files.GroupBy(file => (bytes += Fetched(file)) / TaskFolder.FetchBytes).Select(group => group.ToList());
-
-        long Fetched(DeltaAdd file) => Math.Min(file.Size, (long)(share * file.Size) + RangePlanner.LargestGap);
+        return files.GroupBy(file => (bytes += (long)(share * file.Size)) / TaskFolder.FetchBytes).Select(group => group.ToList());
     }
 
     private static DuckDbSession Open(TaskFolder folder) => DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });

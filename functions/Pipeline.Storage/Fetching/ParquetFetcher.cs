@@ -130,13 +130,14 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         var cache = slice.Cacheable is null ? null : footers.Chunks;
         var needed = rowGroups.SelectMany(g => footer.RowGroups[g].Chunks.Where((_, column) => columns.Contains(column))).SelectMany(c => c.Ranges);
         using var handle = PortableFile.CreateSparse(local);
-        var ranges = RangePlanner.Plan(cache is null ? needed : await CopyCachedAsync(cache, file, needed, handle, ct));
+        var missing = RangePlanner.Join(cache is null ? needed : await CopyCachedAsync(cache, file, needed, handle, ct), maxGap: 0);
+        var ranges = RangePlanner.Plan(missing);
         var footerAt = file.Length - footer.Length;
         var newFooter = FooterSlicer.Slice(footer.Bytes.Span, rowGroups, rowGroups.Sum(g => footer.RowGroups[g].Rows));
         await RandomAccess.WriteAsync(handle, "PAR1"u8.ToArray(), 0, ct);
         await RandomAccess.WriteAsync(handle, newFooter, footerAt, ct);
         await Parallel.ForEachAsync(ranges, new ParallelOptions { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = ct },
-            async (range, token) => await CopyAsync(file, range, handle, cache, token));
+            async (range, token) => await CopyAsync(file, range, missing, handle, cache, token));
         return ranges.Sum(r => r.Length);
     }
 
@@ -156,7 +157,9 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         return missing;
     }
 
-    private async Task CopyAsync(ObjectInfo file, ByteRange range, SafeFileHandle to, ChunkCache? cache, CancellationToken ct)
+    // The gaps that a request includes stay holes on the disk: they can be many times as large as what the task was sized by.
+    private async Task CopyAsync(
+        ObjectInfo file, ByteRange range, List<ByteRange> needed, SafeFileHandle to, ChunkCache? cache, CancellationToken ct)
     {
         var buffer = ArrayPool<byte>.Shared.Rent((int)range.Length);
         try
@@ -164,7 +167,12 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
             var bytes = buffer.AsMemory(0, (int)range.Length);
             var read = await store.ReadRangeAsync(file.Container, file.Path, range.Offset, bytes, FileVersion.ETagOf(file.ETag), ct);
             if (read < bytes.Length) throw ConditionFailedException.ChangedDuringJob(file.Container, file.Path);
-            await RandomAccess.WriteAsync(to, bytes, range.Offset, ct);
+            foreach (var part in needed.Where(part => part.Offset < range.End && part.End > range.Offset))
+            {
+                var (first, end) = (Math.Max(part.Offset, range.Offset), Math.Min(part.End, range.End));
+                await RandomAccess.WriteAsync(to, bytes.Slice((int)(first - range.Offset), (int)(end - first)), first, ct);
+            }
+
             cache?.Add(file, range.Offset, bytes.Span);
         }
         catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException)

@@ -24,6 +24,7 @@ internal sealed record FlexInstance(PipelineClient Client, InstanceMonitor Monit
         {
             // As in infra/modules/function-app.bicep. A member of the cluster runs one activity at a time, too.
             ["PipelineSpillLimit"] = "384MB",
+            ["PipelineTaskDisk"] = "800MB",
             ["AzureFunctionsJobHost__extensions__durableTask__maxConcurrentOrchestratorFunctions"] = "10",
             // The garbage collector sizes its heap by the instance's memory.
             ["DOTNET_GCTotalPhysicalMemory"] = $"{(long)PeakUsage.MaxMemoryMiB << 20:X}",

@@ -27,7 +27,10 @@ internal sealed class BloomFilterRule(Distributor distributor)
     private Exchanges Exchanges => distributor.Exchanges;
 
     /// <summary>The target without most rows whose keys the source lacks, if that pays. Both are hash-partitioned alike.</summary>
-    public Placement Apply(Placement source, Placement target)
+    /// <param name="source">The small side.</param>
+    /// <param name="target">The large side.</param>
+    /// <param name="mayBroadcast">Whether the job broadcasts the source if it turns out small. The target is then not shuffled.</param>
+    public Placement Apply(Placement source, Placement target, bool mayBroadcast = false)
     {
         if (source.Plan is not ExchangeNode { Tasks: > 0, Keys: [_, ..] } small
             || target.Plan is not ExchangeNode { Tasks: > 1, Keys: [_, ..], IsShared: false, States: null } large
@@ -35,6 +38,7 @@ internal sealed class BloomFilterRule(Distributor distributor)
             return target;
         var keys = Exchanges.Estimator.Rows(small);
         if (keys > 4.0 * KeysPerWord * MaxWords || Exchanges.Estimator.Rows(large) < MinRatio * keys) return target;
+        if (mayBroadcast && IsBroadcastLikely(small, large)) return target;
 
         var words = (int)BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(keys / KeysPerWord, MinWords, MaxWords));
         var filter = Build(new Placement(small, source.Tasks), small.Keys, words);
@@ -42,6 +46,17 @@ internal sealed class BloomFilterRule(Distributor distributor)
         var input = large.Input is DistinctNode { IsPartial: true, On: [] } distinct
             ? distinct with { Input = Probe(distinct.Input, large.Keys, filter, words) } : Probe(large.Input, large.Keys, filter, words);
         return new Placement(large with { Input = input }, target.Tasks, target.Partitioning);
+    }
+
+    // The job decides by the same comparison, with measured sizes.
+    private bool IsBroadcastLikely(ExchangeNode small, ExchangeNode large)
+    {
+        var own = large.Input.OwnNodes().ToList();
+        var readsShuffle = own.Exists(node => node is ExchangeNode { Keys: [_, ..] });
+        if (Exchanges.Sizes.AlwaysShuffled || readsShuffle || own.OfType<ScanNode>().FirstOrDefault(s => s.IsSplit) is not { } scan)
+            return false;
+        var hashedBytes = Exchanges.Estimator.Bytes(small) + (TableSizes.HashedRowBytes * Exchanges.Estimator.Rows(small));
+        return hashedBytes * large.Tasks <= Exchanges.Estimator.BytesRead(scan);
     }
 
     private static string WordOf(PlanColumn hash, int words) => $"CAST(({hash} >> 20) & {SqlText.Number(words - 1)} AS INTEGER)";

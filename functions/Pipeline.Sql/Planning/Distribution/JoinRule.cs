@@ -109,7 +109,8 @@ internal sealed class JoinRule(Distributor distributor)
         AddFilters(left.Plan, right.Plan, kind, method, keys);
         var bloom = new BloomFilterRule(distributor);
         if (kind is not (JoinKind.Right or JoinKind.Full)) right = bloom.Apply(left, right);
-        if (kind is JoinKind.Inner or JoinKind.Semi && method == JoinMethod.Regular) left = bloom.Apply(right, left);
+        if (kind is JoinKind.Inner or JoinKind.Semi && method == JoinMethod.Regular)
+            left = bloom.Apply(right, left, mayBroadcast: true);
         var partitioning = (kind is JoinKind.Right or JoinKind.Full ? left.Partitioning!.Nullable() : left.Partitioning!)
             .Merge(kind is JoinKind.Inner or JoinKind.Right ? right.Partitioning! : right.Partitioning!.Nullable());
         return new Placement(join(left.Plan, right.Plan), left.Tasks + right.Tasks, partitioning);

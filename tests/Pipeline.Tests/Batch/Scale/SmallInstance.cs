@@ -144,8 +144,11 @@ internal sealed class SmallInstance : IDisposable
 
         var used = SizeOf(new DirectoryInfo(_temp.Path));
         return used <= DiskBytes ? Task.CompletedTask
-            : throw new StorageException($"The disk has {used} bytes at {call}. Stages: {JsonSerializer.Serialize(Tasks)}");
+            : throw new StorageException($"The disk has {used} bytes at {call}: {ListFiles()}. Stages: {JsonSerializer.Serialize(Tasks)}");
     }
+
+    private string ListFiles() => string.Join(
+        ", ", new DirectoryInfo(_temp.Path).EnumerateFiles("*", SearchOption.AllDirectories).Select(file => $"{file.Name} {SizeOf(file)}"));
 
     // Column chunks are fetched into sparse files, whose holes take no disk.
     private static long DiskUsage(FileInfo file)
