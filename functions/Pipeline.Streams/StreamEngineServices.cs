@@ -36,6 +36,8 @@ internal static class StreamEngineServices
             .AddSingleton<StateStore>()
             .AddSingleton<StateCompactor>()
             .AddSingleton<BacklogSlots>()
+            .AddSingleton(_ => MemoryBudget.Read(configuration))
+            .AddSingleton<SenderTasks>()
             .AddSingleton(BatchInterval.Read(configuration))
             .AddSingleton<ReferenceTables>()
             .AddSingleton<StreamCompiler>()

@@ -298,13 +298,21 @@ public sealed class StreamService
     private static StreamView View(StreamDefinition definition, CompiledStream? compiled) => new(
         definition.Name, definition.Status, definition.Generation, definition.Hubs[0], definition.CreatedAt, definition.UpdatedAt,
         compiled is null ? null : [.. compiled.Result.Select(c => new ResultColumn(c.Name, c.Type))],
-        compiled is null ? null : [.. compiled.Query.Description, .. compiled.Model is { } model ? [$"scores rows with version {model.Version} of model {model.Model}, as {compiled.Spec.Score!.As}"] : Array.Empty<string>(), compiled.IsShuffled
-            ? string.Create(CultureInfo.InvariantCulture, $"shuffles {(compiled.GathersEvents ? "events" : "groups")} over {definition.ShufflePartitions} partitions")
-            : "processes each partition independently"])
+        compiled is null ? null : [.. compiled.Query.Description, .. compiled.Model is { } model ? [$"scores rows with version {model.Version} of model {model.Model}, as {compiled.Spec.Score!.As}"] : Array.Empty<string>(),
+            DescribeShuffle(definition, compiled)])
     {
         Owner = definition.Owner,
         Warnings = compiled?.Query.Plan.Warnings is [_, ..] warnings ? warnings : null,
     };
+
+    private static string DescribeShuffle(StreamDefinition definition, CompiledStream compiled)
+    {
+        if (!compiled.IsShuffled)
+            return "processes each partition independently";
+        var rows = compiled.GathersEvents ? "events" : "groups";
+        return compiled.IsSmallView && definition.ShufflePartitions == 1 ? "merges groups in one partition"
+            : string.Create(CultureInfo.InvariantCulture, $"shuffles {rows} over {definition.ShufflePartitions} partitions");
+    }
 
     private static void CheckName(string name)
     {

@@ -7,6 +7,7 @@ using Pipeline.Benchmarks.Durable;
 using Pipeline.Benchmarks.Gateway;
 using Pipeline.Benchmarks.Governance;
 using Pipeline.Benchmarks.Grid;
+using Pipeline.Benchmarks.Live;
 using Pipeline.Benchmarks.Measuring;
 using Pipeline.Benchmarks.Publishing;
 using Pipeline.Benchmarks.Queries;
@@ -36,6 +37,7 @@ internal static class Catalog
         new SmallQueryBenchmark(),
         new RemoteBenchmark(),
         new SortBenchmark(),
+        new LiveBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

@@ -9,6 +9,8 @@ namespace Pipeline.DataLineage;
 internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, StreamService streams)
 {
     private const int ParallelReads = 8;
+    private const int LagSeconds = 30;
+    private const int FewEvents = 100;
 
     private readonly DatasetCatalog _datasets = datasets.ForStatement();
 
@@ -38,11 +40,14 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
             var use = await streams.FindUseAsync(stream.Name, ct) ?? new DataUse("", [DataUse.Hub(stream.Hub)], []);
             // The hubs of a stream that SQL has defined are the inputs of its sources.
             var inputs = use.Inputs.Where(input => use.MainOutput is null || !DataUse.IsHub(input));
-            var node = await StreamAsync(stream, ct) with { Inputs = [.. inputs] };
-            Add(node);
+            StreamStateView? state = null;
+            var node = new LineageNode($"streams/{stream.Name}", "stream", stream.Name) { Inputs = [.. inputs] };
+            Add(await OrFailedAsync(node, async () => WithState(node, state = await streams.StateAsync(stream.Name, ct))));
             lock (graph)
             {
                 foreach (var output in LineageGraph.OutputsOf(use)) graph.Connect([node.Id], output);
+                if (use.MainOutput is { } view && state is { Alarms: [] } && graph[view].State == LineageState.Fresh)
+                    graph[view] = WithLag(graph[view], state);
             }
         });
 
@@ -128,14 +133,22 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         });
     }
 
-    private Task<LineageNode> StreamAsync(StreamView stream, CancellationToken ct)
+    private static LineageNode WithState(LineageNode stream, StreamStateView? state) => state switch
     {
-        var node = new LineageNode($"streams/{stream.Name}", "stream", stream.Name);
-        return OrFailedAsync(node, async () => await streams.StateAsync(stream.Name, ct) is not { } state ? node : node with
+        null => stream,
+        { Alarms: [var alarm, ..] } => stream with { State = LineageState.Failed, Detail = alarm.Message },
+        _ => stream with
         {
-            State = state.Alarms.Count > 0 ? LineageState.Failed
-                : state.Status == StreamStatus.Paused ? LineageState.Paused : LineageState.Running,
-            Detail = state.Alarms is [var alarm, ..] ? alarm.Message : state.Lag is { } lag ? $"{lag:N0} events behind." : null,
-        });
+            State = state.Status == StreamStatus.Paused ? LineageState.Paused : LineageState.Running,
+            Detail = state.Lag is { } lag ? $"{lag:N0} events behind." : null,
+        },
+    };
+
+    // A running stream always has the events of a few seconds on their way.
+    private static LineageNode WithLag(LineageNode view, StreamStateView state)
+    {
+        if (state.Lag is not { } lag) return view with { State = LineageState.Unknown };
+        var tolerated = state.Status == StreamStatus.Paused ? 0 : Math.Max(FewEvents, LagSeconds * state.EventsPerSecond);
+        return lag > tolerated ? view with { State = LineageState.Stale, Detail = $"Its stream has a lag of {lag:N0}." } : view;
     }
 }

@@ -17,7 +17,7 @@ public sealed partial class DuckDbSession : IDisposable
 {
     private static readonly string[] s_definitions = ["CREATE", "DROP", "ALTER"];
 
-    private readonly DuckDbSessionOptions _options;
+    private DuckDbSessionOptions _options;
     private readonly TimeProvider _time;
     private readonly List<string> _readable = [];
     private readonly List<(string Name, string Sql)> _queries = [];
@@ -122,6 +122,7 @@ public sealed partial class DuckDbSession : IDisposable
     {
         // DuckDB lets in what lies in an allowed folder, but not the folder itself.
         var paths = _readable.Union(_writable.Select(path => Path.TrimEndingDirectorySeparator(path)), StringComparer.Ordinal);
+        if (_options.HasAdjustableMemory) Execute("SET allowed_configs = ['memory_limit']");
         Execute((_options.TempDirectory is null ? "" : SpillMeter.TurnOn) + DuckDbDatabase.Confinement(paths, _writable.Where(IsFolder)));
     }
 
@@ -240,6 +241,13 @@ public sealed partial class DuckDbSession : IDisposable
 
     /// <summary>The memory that a statement may use, in bytes.</summary>
     internal long MemoryLimit => _options.MemoryLimitBytes;
+
+    /// <summary>Changes that limit; see <see cref="DuckDbSessionOptions.HasAdjustableMemory"/>.</summary>
+    internal void LimitMemory(long bytes)
+    {
+        _options = _options with { MemoryLimitBytes = bytes };
+        Execute($"SET memory_limit = '{SqlText.Number(bytes)}B'");
+    }
 
     /// <summary>Adds a function of a text, which several threads call at a time. A null stays null.</summary>
     internal void AddFunction(string name, Func<string, string> function) =>

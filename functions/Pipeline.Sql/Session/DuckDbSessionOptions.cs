@@ -22,6 +22,9 @@ public sealed record DuckDbSessionOptions
     /// <see cref="SqlBusyException"/>.</summary>
     internal Func<TimeSpan>? CpuTime { get; init; }
 
+    /// <summary>Whether the memory limit of a session with its own database can be changed once it is confined.</summary>
+    internal bool HasAdjustableMemory { get; init; }
+
     /// <summary>Whether a rented session only parses, binds and computes constants.</summary>
     internal bool IsForPlanning { get; init; }
 

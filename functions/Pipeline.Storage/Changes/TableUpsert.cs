@@ -14,8 +14,6 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
 {
     private const string Deletes = "\"$deletes\"";
 
-    private readonly ParquetFetcher _fetcher = new(store, catalog.Footers);
-
     /// <summary>The latest version of a table, which is created or extended if it lacks some columns.</summary>
     public async Task<DeltaSnapshot> OpenAsync(string dataset, IReadOnlyList<ColumnSchema> columns, CancellationToken ct) =>
         (await tables.CommitAsync(dataset, async table =>
@@ -40,8 +38,7 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         DeltaSnapshot table, UpsertRows rows, string writer, DeltaTransaction transaction, CancellationToken ct)
     {
         var (id, isOurs) = (Guid.NewGuid().ToString("n")[..12], false);
-        var changes = await WriteAsync(
-            table, rows, transaction, number => $"{writer}~{id}-{SqlText.Number(number)}{DatasetFolders.Extension}", ct);
+        var changes = await WriteAsync(table, rows, transaction, writer, id, ct);
         await tables.CommitAsync(table.Dataset, latest =>
         {
             isOurs = latest?.Version == table.Version && latest.Metadata.Id == table.Metadata.Id;
@@ -58,7 +55,7 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
     }
 
     private async Task<FileChanges> WriteAsync(
-        DeltaSnapshot table, UpsertRows rows, DeltaTransaction transaction, Func<int, string> nameOf, CancellationToken ct)
+        DeltaSnapshot table, UpsertRows rows, DeltaTransaction transaction, string writer, string id, CancellationToken ct)
     {
         var (dataset, statement) = (DatasetCatalog.SnapshotOf(table), Statement(rows));
         var target =
@@ -68,7 +65,10 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         using var folder = TaskFolder.Create();
         var (file, options) = (folder.File("changes.parquet"), new DuckDbSessionOptions { TempDirectory = folder.Path });
         var keys = rows.Key.Select(target.Column).ToList();
-        var files = await FetchAsync(dataset, keys, await MayMatchAsync(dataset, rows, keys, options, ct), folder, ct);
+        var all = dataset.Files.Select((own, number) => new NumberedFile(number, own)).ToList();
+        var mayMatch = await MayMatchAsync(dataset, rows, keys, options, ct);
+        var files = await NumberedFile.FetchAsync(
+            catalog, all.FindAll(own => mayMatch[own.Number]), keys, dataset.PartitionColumns, folder, ct);
         IReadOnlyList<ColumnSchema> columns;
         using (var session = DuckDbSession.Rent(options))
         {
@@ -82,8 +82,17 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         }
 
         var changes = new ChangeSet(columns, query.Updated, [new ParquetFile(file)]);
-        var touched = (await ChangeWriter.TouchedAsync(changes.Files, folder, ct)).ConvertAll(number => (number, dataset.Files[number]));
-        return await new ChangeWriter(store, catalog.Footers, table, nameOf, options).WriteAsync(changes, touched, inserts: true, ct);
+        var touched = (await ChangeWriter.TouchedAsync(changes.Files, folder, ct)).ConvertAll(number => all[number]);
+        if (touched.Count > 0 && query.Updated.Count == table.Columns.Count && TotalsTables.FileBytesOf(table) is { } fileBytes)
+        {
+            var written = all.Where(own => own.File.Entry!.Path.StartsWith($"{writer}~", StringComparison.Ordinal));
+            return await new SmallFileWriter(catalog, table, fileBytes, NameOf).WriteAsync(changes, touched, written, rows.Key, ct);
+        }
+
+        return await new ChangeWriter(store, catalog.Footers, table, NameOf, options)
+            .WriteAsync(changes, touched.ConvertAll(own => (own.Number, own.File)), inserts: true, ct);
+
+        string NameOf(int number) => $"{writer}~{id}-{SqlText.Number(number)}{DatasetFolders.Extension}";
     }
 
     private static MergeStatement Statement(UpsertRows rows)
@@ -115,19 +124,5 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         AddRows(session, rows);
         session.Confine();
         return await KeyFilter.MayMatchAsync(session, "rows", keys, dataset.Files.Select(file => file.Entry!), ct);
-    }
-
-    private async Task<List<ParquetFile>> FetchAsync(
-        DatasetSnapshot dataset, List<ColumnSchema> keys, IReadOnlyList<bool> mayMatch, TaskFolder folder, CancellationToken ct)
-    {
-        var numbers = Enumerable.Range(0, dataset.Files.Count).Where(number => mayMatch[number]).ToList();
-        var files = new List<ParquetFile>();
-        foreach (var (number, file) in numbers.Zip(await catalog.LoadAsync(numbers.ConvertAll(number => dataset.Files[number]), ct)))
-        {
-            var local = await _fetcher.FetchAsync(file.Slice(keys), folder, ct);
-            files.Add(local.ToFile(dataset.PartitionColumns, file.Partition) with { Spans = [new(0, MetadataColumns.FirstRowId(number))] });
-        }
-
-        return files;
     }
 }

@@ -39,6 +39,7 @@ internal static class CompactionPlanner
         DatasetCatalog catalog, DeltaSnapshot? table, string id, CompactionOptions options, SortScope scope, CancellationToken ct)
     {
         if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return new CompactionPlan([]);
+        if (TotalsTables.FileBytesOf(table) is { } small) options = options with { TargetBytes = Math.Min(small, options.TargetBytes) };
         var names = new CompactionNames(catalog.Store, table, id);
         var groups = table.Files.Values.Where(file => !DatasetFolders.IsOfOldStream(DeltaPath.ToObject(table.Dataset, file.Path)))
             .Where(file => !MustStayInFolder(table, file, names))

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -75,6 +76,9 @@ internal sealed record TableChange(string Operation)
 
     /// <summary>For a statement that defines a materialized view over a source, the definition. It needs <see cref="Columns"/>.</summary>
     public ViewDefinition? StreamingView { get; init; }
+
+    /// <summary>Table properties that it sets. It needs <see cref="Columns"/>.</summary>
+    public IReadOnlyDictionary<string, string> Properties { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>What a job has computed the rows from; null for other writers.</summary>
     public IReadOnlyList<DataSource>? Sources { get; init; }

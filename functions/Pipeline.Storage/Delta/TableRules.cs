@@ -165,6 +165,7 @@ internal static class TableRules
         if (before is not null) FormerColumns.Record(before, columns, settings);
         if (change.StreamingView is { } streaming) settings[StreamingViews.Setting] = StreamingViews.ToJson(streaming);
         if (change.StreamingView is not null) settings.Remove(ViewState.Setting);
+        foreach (var (name, value) in change.Properties) settings[name] = value;
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
         var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];
         Clustering.Record(settings, change.ClusterBy, columns, partitions);

@@ -62,7 +62,13 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
                 await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, path), ct);
         }
 
-        if (expired.Count > 0) await WriteAsync(table, table.Removed.Values.Except(expired), ct);
+        if (expired.Count > 0 && await WriteAsync(table, table.Removed.Values.Except(expired), ct))
+        {
+            // The cached snapshot still has their tombstones, and this checkpoint takes the place of the next regular one.
+            log.Forget(table.Dataset);
+            if (TotalsTables.Is(table)) await CleanAsync(table, ct);
+        }
+
         return expired.Count + await RemoveOrphansAsync(table, ct);
     }
 

@@ -23,7 +23,7 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
     /// <inheritdoc cref="PartitionSession.FollowReferencesAsync"/>
     public async Task FollowAsync(CancellationToken cancellationToken)
     {
-        if (session.Task.Incremental is not { } engine)
+        if (!IsEmitter || session.Task.Incremental is not { } engine)
             return;
         await session.RefreshReferencesAsync(cancellationToken);
         if (engine.AdvanceClock(Micros.Of(time.GetUtcNow())))

@@ -96,7 +96,7 @@ internal sealed partial class StateFiles(
         var stored = context.Session.Read($"FROM read_parquet({SqlText.File(file)}, hive_partitioning = false) LIMIT 0",
             reader => Enumerable.Range(0, reader.FieldCount).Select(reader.GetName).Where(name => StateColumn().IsMatch(name)).ToHashSet());
         if (!stored.SetEquals((state?.Columns ?? []).Select(column => column.Name).Where(name => StateColumn().IsMatch(name))))
-            throw new InvalidDataException("The checkpoint was written for another plan of the query. Rewind the stream to 'earliest'.");
+            throw new StateLayoutException(StoredLayout.Mismatch);
     }
 
     [GeneratedRegex($"^{SplitNames.Prefix}[gds][0-9]+$")]

@@ -15,6 +15,9 @@ namespace Pipeline.Streams;
 /// </remarks>
 public sealed class StreamTask : IDisposable
 {
+    // An estimate: these keys are not in the database.
+    private const int DeduplicationKeyBytes = 64;
+
     private readonly DuckDbSession _session;
     private readonly List<EventScan> _scans = [];
     private static readonly TimeSpan s_memoryKept = TimeSpan.FromSeconds(1);
@@ -24,7 +27,7 @@ public sealed class StreamTask : IDisposable
     private readonly EventDeduplicator? _deduplicator;
     private readonly StateFiles _files;
     private readonly List<int> _timeColumns;
-    private (long Bytes, long At)? _memory;
+    private (MemoryUse Use, long At)? _memory;
 
     private StreamTask(StreamQuery query, StreamTaskOptions options, DuckDbSession session)
     {
@@ -80,7 +83,28 @@ public sealed class StreamTask : IDisposable
     public StreamStateSize Measure(long maxKeys) => new(
         _operator.CountKeys(maxKeys),
         _deduplicator?.Count ?? 0,
-        Memory());
+        MemoryUse().InMemory);
+
+    /// <summary>Its memory, as it was up to a second ago: measuring it at each commit would cost as much as writing a few windows.</summary>
+    internal MemoryUse MemoryUse()
+    {
+        if (_memory is { } known && Stopwatch.GetElapsedTime(known.At) < s_memoryKept) return known.Use;
+        var use = _session.Read(
+            "SELECT sum(memory_usage_bytes)::BIGINT, sum(temporary_storage_bytes)::BIGINT FROM duckdb_memory()",
+            reader => reader.Read() ? new MemoryUse(reader.GetInt64(0), reader.GetInt64(1)) : default);
+        use = use with { InMemory = use.InMemory + (DeduplicationKeyBytes * (_deduplicator?.Count ?? 0)) };
+        _memory = (use, Stopwatch.GetTimestamp());
+        return use;
+    }
+
+    /// <summary>Spills what exceeds a new limit. It returns false, and does nothing, if the limit is about the same as before.</summary>
+    internal bool LimitMemory(long bytes)
+    {
+        if (Math.Abs(bytes - _session.MemoryLimit) <= _session.MemoryLimit / 16) return false;
+        _session.LimitMemory(bytes);
+        _memory = null;
+        return true;
+    }
 
     /// <summary>Opens a task without state.</summary>
     /// <param name="query">What to run.</param>
@@ -90,10 +114,21 @@ public sealed class StreamTask : IDisposable
     public static Task<StreamTask> OpenAsync(StreamQuery query, StreamTaskOptions options, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var session = DuckDbSession.Open(new DuckDbSessionOptions { MemoryLimitBytes = options.MemoryLimitBytes, TempDirectory = options.Folder });
+        return Task.FromResult(Open(query, options));
+    }
+
+    /// <inheritdoc cref="OpenAsync" path="/summary|/exception"/>
+    internal static StreamTask Open(StreamQuery query, StreamTaskOptions options)
+    {
+        var session = DuckDbSession.Open(new DuckDbSessionOptions
+        {
+            MemoryLimitBytes = options.MemoryLimitBytes,
+            TempDirectory = options.Folder,
+            HasAdjustableMemory = true,
+        });
         try
         {
-            return Task.FromResult(new StreamTask(query, options, session));
+            return new StreamTask(query, options, session);
         }
         catch
         {
@@ -331,15 +366,6 @@ public sealed class StreamTask : IDisposable
         var middle = from + ((to - from) / 2);
         Apply(run, source, from, middle, refused, late, cancellationToken);
         Apply(run, source, middle, to, refused, late, cancellationToken);
-    }
-
-    // It is shown to people: a look at each commit would cost as much as writing a few windows.
-    private long Memory()
-    {
-        if (_memory is { } known && Stopwatch.GetElapsedTime(known.At) < s_memoryKept) return known.Bytes;
-        var bytes = _session.Read("SELECT CAST(coalesce(sum(memory_usage_bytes), 0) AS BIGINT) FROM duckdb_memory()", reader => reader.Read() ? reader.GetInt64(0) : 0);
-        _memory = (bytes, Stopwatch.GetTimestamp());
-        return bytes;
     }
 
     // The members about windows have nothing to do for a query without any.

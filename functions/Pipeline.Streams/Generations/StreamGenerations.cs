@@ -1,3 +1,4 @@
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Streams;
@@ -29,12 +30,15 @@ internal sealed class StreamGenerations(
 
     /// <summary>A generation with the shuffle that its spec needs.</summary>
     public async Task<StreamDefinition> LayOutAsync(
-        StreamDefinition definition, CompiledStream compiled, CancellationToken cancellationToken) =>
-        definition with
+        StreamDefinition definition, CompiledStream compiled, CancellationToken cancellationToken)
+    {
+        var partitions = compiled.IsShuffled ? await services.Shuffle.CountPartitionsAsync(cancellationToken) : 0;
+        return definition with
         {
-            ShufflePartitions = compiled.IsShuffled ? await services.Shuffle.CountPartitionsAsync(cancellationToken) : 0,
+            ShufflePartitions = compiled.IsSmallView ? Math.Min(partitions, 1) : partitions,
             GathersEvents = compiled.GathersEvents,
         };
+    }
 
     /// <summary>Begins a generation, with what it takes over from the last one.</summary>
     /// <param name="old">The stream as it runs; null if it cannot.</param>
@@ -110,6 +114,30 @@ internal sealed class StreamGenerations(
             Origin = old.Origin ?? old.From,
         };
         await BeginAsync(stream, stream.ETag, next, [.. Enumerable.Range(0, old.Hubs.Count)], cancellationToken);
+    }
+
+    /// <summary>
+    /// The generation that computes running totals again, because their state cannot continue. Null if that would lose events, or emit
+    /// rows again that sinks cannot replace.
+    /// </summary>
+    public async Task<StreamDefinition?> FindReplayAsync(ActiveStream stream, CancellationToken cancellationToken)
+    {
+        var old = stream.Definition;
+        var results = (await changes.LoadAsync(old, cancellationToken)).Values.SelectMany(state => state.Results);
+        if (!stream.Query.IsTotal || !results.All(result => result.Windows is [{ Start: 0, End: 0 }]))
+            return null;
+        var next = old with
+        {
+            Generation = old.Generation + 1,
+            UpdatedAt = services.Time.GetUtcNow(),
+            From = old.Origin ?? old.From,
+            Origin = null,
+            IsReplay = true,
+            Truncations = null,
+            StateLayout = StateLayout.Current,
+        };
+        var loss = await new ReplayGuard(changes, services.Log).CheckAsync(stream, next, retained: [], allowsLoss: true, cancellationToken);
+        return loss is null ? next : null;
     }
 
     private static ConflictException Conflict(StreamDefinition stream) =>

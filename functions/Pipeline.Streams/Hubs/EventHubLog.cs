@@ -28,6 +28,8 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, 
     private readonly EventHubClients _hubs = new(() => EventHubConnectionSettings.Read(configuration, EventHubServices.ConnectionName));
     private readonly ConcurrentDictionary<(string Hub, int Partition), SemaphoreSlim> _readers = new();
 
+    private RecentLogs Recent => LazyInitializer.EnsureInitialized(ref field, () => new RecentLogs(this, time));
+
     /// <inheritdoc/>
     public async Task<int> CountPartitionsAsync(string hub, CancellationToken cancellationToken) =>
         local?.Find(hub)?.PartitionCount ?? (await _hubs.PartitionsAsync(hub, cancellationToken)).Length;
@@ -46,6 +48,10 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, 
     /// <inheritdoc/>
     public async Task<DateTimeOffset?> CreatedAtAsync(string hub, CancellationToken cancellationToken) =>
         local?.Find(hub)?.CreatedAt ?? (await _hubs.PropertiesAsync(hub, cancellationToken)).CreatedOn;
+
+    /// <inheritdoc/>
+    public async Task<RecentLog?> RecentAsync(string hub, int partition, CancellationToken cancellationToken) =>
+        local?.Find(hub) is null ? await Recent.GetAsync(hub, partition, cancellationToken) : null;
 
     /// <inheritdoc/>
     public async Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset since, CancellationToken cancellationToken)

@@ -12,6 +12,9 @@ internal interface IPartitionLog
     /// <summary>When a hub was created; null where that is not known.</summary>
     Task<DateTimeOffset?> CreatedAtAsync(string hub, CancellationToken cancellationToken) => Task.FromResult<DateTimeOffset?>(null);
 
+    /// <summary>What the hub has said of a partition within the last seconds, to any stream; null where asking it costs nothing.</summary>
+    Task<RecentLog?> RecentAsync(string hub, int partition, CancellationToken cancellationToken) => Task.FromResult<RecentLog?>(null);
+
     /// <summary>The first event that the hub took at a time or later; one more than the last event where there is none.</summary>
     Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset time, CancellationToken cancellationToken);
 

@@ -25,6 +25,10 @@ internal sealed class SourceLogs(IPartitionLog hubs, HubSlots slots, IKafkaLog? 
         Of(hub).CreatedAtAsync(hub, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<RecentLog?> RecentAsync(string hub, int partition, CancellationToken cancellationToken) =>
+        Of(hub).RecentAsync(hub, partition, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset time, CancellationToken cancellationToken) =>
         Of(hub).FirstSinceAsync(hub, partition, time, cancellationToken);
 

@@ -67,8 +67,9 @@ internal sealed partial class CheckpointWriter(StreamPlace place, StreamTask tas
         var token = _disposed.Token;
         if (NeedsSnapshot(state))
         {
+            var limited = options with { MemoryLimitBytes = services.Memory.Limit() };
             Start([.. state.RowFiles()], isSnapshot: true, () =>
-                services.Compactor.SnapshotAsync(place, state, task.Query, options, token));
+                services.Compactor.SnapshotAsync(place, state, task.Query, limited, token));
         }
         else if (LatestTier(state.Deltas) is { Count: > 1 } deltas)
         {

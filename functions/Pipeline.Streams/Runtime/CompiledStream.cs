@@ -24,6 +24,16 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     /// <summary>Whether groups, or events, are brought together through the shuffle.</summary>
     public bool IsShuffled => GathersEvents || (Query.IsWindowed && Query.NeedsShuffle(Spec.PartitionKey));
 
+    /// <summary>Whether all of its output may wait for the commit interval of datasets.</summary>
+    public bool WritesOnlyDatasets => Sinks.Count > 0 && Sinks.All(sink => sink is DatasetSink or UpsertSink);
+
+    /// <summary>
+    /// Whether it is a view of running totals without a key. Each output rewrites all of its rows, so they are few, and one partition merges
+    /// them.
+    /// </summary>
+    public bool IsSmallView => Spec.DefinedBy is not null && !GathersEvents && Sinks is [DatasetSink]
+        && Query is { IsTotal: true, HasHistory: false, State.Table: null };
+
     /// <summary>The keys of its sinks, as positions in the result.</summary>
     public IReadOnlyList<IReadOnlyList<int>> SinkKeys =>
         [.. Sinks.Where(sink => sink.Key is { Count: > 0 }).Select(sink => TotalsChanges.PositionsOf(sink.Key!, Result))];

@@ -29,6 +29,7 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
     {
         if (intake.Batch.Count == 0)
             return;
+        await session.Rows.ReserveAsync(intake.Batch.Count, cancellationToken);
         var mark = session.Task.Mark;
         intake.Applied(await session.Task.ApplyAsync(intake.Batch, cancellationToken, session.Source));
         if (session.RejectsNewKeys)
@@ -123,8 +124,11 @@ internal class ShuffledPartials(PartitionSession session, EventIntake intake) : 
         isCurrent && window.Slide >= 2 * Micros.Of(CommitPace.MinStepInterval)
         && window.EndsBetween(Session.State.Watermark ?? long.MinValue, watermark);
 
-    protected virtual Task<IReadOnlyList<ShufflePart>> TakeAsync(int targets, CancellationToken cancellationToken) =>
-        Session.Task.TakeShuffleAsync(targets, Session.Stream.Query.Shuffle(Session.Stream.Spec.PartitionKey), cancellationToken);
+    protected virtual async Task<IReadOnlyList<ShufflePart>> TakeAsync(int targets, CancellationToken cancellationToken)
+    {
+        var by = Session.Stream.Query.Shuffle(Session.Stream.Spec.PartitionKey);
+        return Session.Rows.HasTask ? await Session.Task.TakeShuffleAsync(targets, by, cancellationToken) : [];
+    }
 
     private async Task SendAsync(bool idle, CancellationToken cancellationToken)
     {

@@ -36,7 +36,9 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
 
     private readonly CommitPace _pace = new(session, services.Time, services.Batches.Value);
 
+    private readonly CommitCycle? _cycle = CommitCycle.Of(session.Stream, services);
     private long _bytes;
+    private bool _hasUncommittedStep;
     private long? _identifiedAt;
     private RecordFingerprint? _lastRecord = session.State.LastRecord;
     private DateTimeOffset _arrivedAt = session.State.LastArrival;
@@ -45,7 +47,11 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
 
     private bool IsFull => _intake.Batch.Count >= MaxEventsAtOnce || _bytes >= MaxBytesAtOnce;
 
-    private bool IsWaiting => _intake.Batch.Count > 0 || ((Mode.EmitsAtOnce || _pace.IsBacklog) && _intake.IsDirty);
+    private bool IsWaiting =>
+        !WaitsForCycle && (_intake.Batch.Count > 0 || ((Mode.EmitsAtOnce || _pace.IsBacklog) && _intake.IsDirty));
+
+    // Only events that the engine has not seen can wait: a tick may save the engine's rows.
+    private bool WaitsForCycle => !_hasUncommittedStep && !_pace.IsBacklog && _cycle?.Buffers(_intake.Uncommitted) == true;
 
     /// <summary>Takes events as the hub's trigger delivers them, in order. Known ones are skipped; missing ones before them are read from the
     /// log first.</summary>
@@ -53,7 +59,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     {
         // The events of a new hub look like known ones, but are younger.
         var isSuspect = events is [var first, ..] && first.SequenceNumber <= _intake.LastSequence && first.Enqueued > _intake.LastEnqueued;
-        if (_intake.LastSequence >= 0 && (isSuspect || _identifiedAt is not { } at || services.Time.GetElapsedTime(at) >= IdentityLifetime))
+        if (_intake.LastSequence >= 0 && (isSuspect || !await IsIdentifiedAsync(cancellationToken)))
             await RangeAsync(comparesRecord: false, cancellationToken);
         await ProcessAsync(events, cancellationToken);
     }
@@ -66,7 +72,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         if (!_intake.IsDirty)
             return;
         var endsWindow = Mode.EndsWindow(services.Time.GetUtcNow(), _pace.IsStretched);
-        if (session.State.Commit == 0 || (!_pace.IsBacklog && (_pace.IsStepDue || endsWindow)))
+        if (session.State.Commit == 0 || (!_pace.IsBacklog && ((_pace.IsStepDue && !WaitsForCycle) || endsWindow)))
             await StepAsync(mustCommit: endsWindow && Mode.EmitsAtOnce, cancellationToken);
         if (IsWaiting)
             worker.FlushLater();
@@ -91,7 +97,14 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     {
         await session.FollowReferencesAsync(cancellationToken);
         var wasOwing = session.Totals.IsOwing;
-        if (_intake.IsDirty || wasOwing)
+        var endsCycle = _cycle?.HasEnded == true;
+        if (_intake.IsDirty && WaitsForCycle && !endsCycle && !wasOwing && !isBehind)
+            return;
+        // The commit after the last events is empty. It has the shuffle commit what it holds.
+        var followsUp = endsCycle && session.ExpectsNextCycle;
+        if (_intake.IsDirty && WaitsForCycle && endsCycle)
+            session.EndCycle();
+        if (_intake.IsDirty || wasOwing || followsUp)
             await StepAsync(mustCommit: true, cancellationToken);
         var still = services.Time.GetUtcNow() - session.State.LastArrival;
         if (still < _stream.Spec.Watermark.Idle && !isFirst && !isBehind)
@@ -100,7 +113,9 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         if (wasOwing && !session.Totals.IsOwing && _stream.Spec.State.Ttl is not null)
             session.Totals.Hurry();
         // Events that wait in the log come before any passing of time.
-        if (await CatchUpAsync(MaxEventsInCall, cancellationToken) == CatchUp.Nothing && await Mode.IdleAsync(still, cancellationToken))
+        var hasNoEvents = (!isFirst && !isBehind && await IsAtEndAsync(cancellationToken))
+            || await CatchUpAsync(MaxEventsInCall, cancellationToken) == CatchUp.Nothing;
+        if (hasNoEvents && await Mode.IdleAsync(still, cancellationToken))
             await CommitIntakeAsync(idle: true, cancellationToken);
     }
 
@@ -141,6 +156,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         session.Times?.Read(events);
         _arrivedAt = services.Time.GetUtcNow();
         _pace.Took(isBacklog);
+        _cycle?.Arrived();
         for (var i = 0; i < events.Count; i++)
         {
             var one = events[i];
@@ -158,6 +174,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     {
         await Mode.ApplyAsync(cancellationToken);
         _pace.Stepped();
+        _hasUncommittedStep = true;
         _bytes = 0;
         if (!mustCommit && CanDefer())
         {
@@ -205,6 +222,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         };
         _intake.Clear();
         _pace.Committed();
+        _cycle?.Committed();
+        _hasUncommittedStep = false;
         return session.CommitAsync(position, cancellationToken);
     }
 
@@ -303,6 +322,20 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
             await StepAsync(mustCommit: true, cancellationToken);
         await session.TidyAsync(cancellationToken);
         throw new LogReplacedException(session.HubAlarm.Message);
+    }
+
+    // Whether the log was lately seen to be the one that was read, by this partition or by another reader.
+    private async Task<bool> IsIdentifiedAsync(CancellationToken cancellationToken) => _identifiedAt is { } at
+        && (services.Time.GetElapsedTime(at) < IdentityLifetime || await RecentRangeAsync(cancellationToken) is not null);
+
+    private async Task<bool> IsAtEndAsync(CancellationToken cancellationToken) =>
+        await RecentRangeAsync(cancellationToken) is { } range && range.Last == _intake.LastSequence;
+
+    // Null unless it is certainly of the log that was read.
+    private async Task<LogRange?> RecentRangeAsync(CancellationToken cancellationToken)
+    {
+        var log = session.HubAlarm is null ? await services.Log.RecentAsync(session.Spec.Hub, session.Partition, cancellationToken) : null;
+        return log is not null && Micros.Of(log.CreatedAt) <= (_intake.LastEnqueued ?? long.MaxValue) ? log.Range : null;
     }
 
     // It may have committed that no event has come.

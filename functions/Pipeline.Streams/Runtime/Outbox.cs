@@ -129,6 +129,7 @@ internal sealed class Outbox(
 
     private bool IsDue(SinkReceiver receiver, List<OutboxEntry> waiting)
     {
+        if (waiting.Exists(e => e.EndsCycle)) return true;
         if (!_gatheredAt.TryGetValue(receiver, out var last))
         {
             if (replay is null || waiting[0].Commit > 1) return true;
@@ -199,6 +200,7 @@ internal sealed class Outbox(
     private async Task SendAsync(OutboxEntry entry, CancellationToken cancellationToken)
     {
         var message = new ShuffleMessage(place.Stream, place.Generation, place.Partition, entry.Commit, entry.Watermark, entry.Idle, null, default);
+        message = message with { EndsCycle = entry.EndsCycle };
         if (entry.IsHandedOver)
         {
             message = message with { Reference = entry.Blob!.Path };

@@ -14,8 +14,10 @@ internal static class PartitionAlarms
     /// <summary>Stores the alarm of a failure after which the partition cannot commit.</summary>
     public static async Task RaiseAsync(StreamPlace place, Exception error, WorkerServices services, CancellationToken cancellationToken)
     {
-        var kind = error is SqlMemoryException ? StreamAlarm.OutOfMemory : StreamAlarm.Failing;
+        var kind = error is SqlMemoryException or MemoryBudgetException ? StreamAlarm.OutOfMemory : StreamAlarm.Failing;
         var message = $"Partition {place.Origin(0).Place} cannot continue and is retrying; the hub retains its events. {error.Message}";
+        if (error is SqlMemoryException)
+            message += $"\nThat limit is the partition's share of the setting {MemoryBudget.Setting}.";
         var (state, etag) = await services.States.LoadAsync(place, cancellationToken);
         if (state.Alarms.Any(a => a.Kind == kind))
             return;
@@ -36,10 +38,11 @@ internal static class PartitionAlarms
     }
 
     /// <summary>The alarm for stored rows that lack a value; null if there are none.</summary>
-    public static StreamAlarm? OfMissingValues(StreamTask task, PartitionState last, DateTimeOffset now)
+    public static StreamAlarm? OfMissingValues(IPartitionRows rows, PartitionState last, DateTimeOffset now)
     {
         var raised = last.Alarms.FirstOrDefault(alarm => alarm.Kind == StreamAlarm.ValuesMissing);
-        return (task.Incremental?.HasIncompleteRows ?? raised is not null) ? raised ?? new StreamAlarm(StreamAlarm.ValuesMissing,
+        var engine = rows.HasTask ? rows.Task.Incremental : null;
+        return (engine?.HasIncompleteRows ?? raised is not null) ? raised ?? new StreamAlarm(StreamAlarm.ValuesMissing,
             "Updates left out the unchanged TOAST values of rows that the stream had not stored, so these values are null. "
             + "Rewind to Debezium's snapshot, or have it send a new one.", now) : null;
     }

@@ -12,7 +12,7 @@ namespace Pipeline.Streams;
 internal sealed partial class PartitionScheduler(
     StreamCatalog catalog, PartitionWorkers workers, IPartitionOwnership ownership, WorkerServices services,
     Func<ActiveStream, TableTruncatedException, CancellationToken, Task> truncate,
-    Func<ActiveStream, CancellationToken, Task> repartition) : IAsyncDisposable
+    Func<ActiveStream, CancellationToken, Task> repartition, Func<ActiveStream, CancellationToken, Task> replay) : IAsyncDisposable
 {
     // A tick that loads a state may go on to replay the hub's log. One stream must not take all of these slots.
     private const int MaxLoads = 16;
@@ -26,6 +26,7 @@ internal sealed partial class PartitionScheduler(
     private readonly Dictionary<(Activity Activity, StreamPlace? Place), Task> _running = [];
     private readonly SemaphoreSlim _loads = new(MaxLoads);
     private readonly ConditionalWeakTable<ActiveStream, SemaphoreSlim> _loadsOfStream = [];
+    private readonly ConditionalWeakTable<ActiveStream, object> _replayed = [];
     private readonly CancellationTokenSource _stopping = new();
     private Dictionary<StreamPlace, long> _freeSince = [];
     private Listed? _listed;
@@ -199,6 +200,8 @@ internal sealed partial class PartitionScheduler(
                 Release(worker);
             else if (worker.Behind is TableTruncatedException reached)
                 _ = Run(Activity.Tick, worker.Place, token => truncate(worker.Stream, reached, token));
+            else if (worker.Behind is StateLayoutException && _replayed.TryAdd(worker.Stream, worker.Place))
+                _ = Run(Activity.Repartition, worker.Place, token => ReplayAsync(worker.Stream, token));
             else if (worker.IsTickDue)
                 _ = Run(Activity.Tick, worker.Place, token => TickAsync(worker, token));
         }
@@ -257,6 +260,20 @@ internal sealed partial class PartitionScheduler(
             {
                 slots.Release();
             }
+        }
+    }
+
+    // A stream that cannot be replayed keeps its alarm, and is not examined again.
+    private async Task ReplayAsync(ActiveStream stream, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await replay(stream, cancellationToken);
+        }
+        catch
+        {
+            _replayed.Remove(stream);
+            throw;
         }
     }
 

@@ -18,7 +18,6 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     private readonly WorkerServices _services;
     private readonly Outbox _outbox;
     private readonly TotalsOutput _totals;
-    private readonly CheckpointWriter _checkpoints;
     private readonly List<OutboxEntry> _output = [];
     private readonly List<string> _garbage;
     private readonly LoadedReferences _references = new();
@@ -26,13 +25,13 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     private string? _etag;
     private readonly long? _replayedSince;
     private StreamAlarm? _sinkAlarm;
+    private bool _endsCycle;
 
     private PartitionSession(
         ActiveStream stream, StreamPlace place, WorkerServices services, List<string> garbage, PartitionState state, string? etag,
-        StreamTask task, StreamTaskOptions options, TaskFolder folder, long? replayedSince)
+        IPartitionRows rows, TaskFolder folder, long? replayedSince)
     {
-        _checkpoints = new CheckpointWriter(place, task, options, services);
-        (Stream, Place, State, Task) = (stream, place, state, task);
+        (Stream, Place, State, Rows) = (stream, place, state, rows);
         (_services, _garbage, _etag, Folder) = (services, garbage, etag, folder);
         _replayedSince = replayedSince;
         (Source, Partition) = place.Stage == StreamStage.Input ? HubPartition.Of(place.Partition) : (0, place.Partition);
@@ -42,7 +41,6 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         _outbox = new Outbox(stream, place, services, folder, state, StreamReplay.Of(stream.Definition, replayedSince));
         _totals = new TotalsOutput(this, services.States, services.Time);
         Scorer = new PartitionScorer(stream.Compiled.Scorer, folder, state.Drift);
-        task.Partition = Partition;
     }
 
     /// <summary>The stream, at one version of its definition.</summary>
@@ -63,8 +61,14 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     /// <summary>The last commit.</summary>
     public PartitionState State { get; private set; }
 
-    /// <summary>The engine with the partition's rows.</summary>
-    public StreamTask Task { get; }
+    /// <summary>The partition's rows.</summary>
+    public IPartitionRows Rows { get; }
+
+    /// <summary>The engine that has them.</summary>
+    public StreamTask Task => Rows.Task;
+
+    /// <summary>Whether the last commit has ended a <see cref="CommitCycle"/>, so that another one follows in the next.</summary>
+    public bool ExpectsNextCycle { get; private set; }
 
     /// <summary>Computes the times of events; null where a column holds them.</summary>
     public EventTimes? Times { get; }
@@ -103,32 +107,20 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
                 throw new StreamFencedException($"Stream '{place.Stream}' was changed, replayed or removed: its generation {place.Generation} has ended.");
             state = state with { LastArrival = stream.Definition.UpdatedAt };
         }
+        StoredLayout.EnsureContinues(stream, state);
         var replayedSince = state.ReplayedSince ?? await ReplayStart.SinceAsync(stream, place, services.Log, cancellationToken);
         var folder = TaskFolder.Create();
-        StreamTask? task = null;
+        IPartitionRows? rows = null;
         try
         {
-            var options = new StreamTaskOptions
-            {
-                Folder = folder.Path,
-                OtherFolders = [services.References.Folder],
-                Since = replayedSince ?? long.MinValue,
-                IsPartial = place.Stage == StreamStage.Input && stream.Compiled.IsShuffled,
-                Deduplicate = place.Stage == (stream.Compiled.GathersEvents ? StreamStage.Shuffle : StreamStage.Input) ? stream.Spec.Deduplicate : null,
-                SinkKeys = stream.Compiled.SinkKeys,
-                Clock = Micros.Of(services.Time.GetUtcNow()),
-                MaxWholeResult = stream.Compiled.SinkKeys.Any(key => key.Any(column => column >= stream.Query.Result.Count))
-                    ? long.MaxValue
-                    : services.Options.MaxWholeResult,
-            };
-            task = await StreamTask.OpenAsync(stream.Query, options, cancellationToken);
-            var session = new PartitionSession(stream, place, services, garbage, state, etag, task, options, folder, replayedSince);
+            rows = PartitionRows.Open(stream, place, state with { ReplayedSince = replayedSince }, folder, services);
+            var session = new PartitionSession(stream, place, services, garbage, state, etag, rows, folder, replayedSince);
             await session.RestoreAsync(cancellationToken);
             return session;
         }
         catch
         {
-            task?.Dispose();
+            rows?.Dispose();
             folder.Dispose();
             throw;
         }
@@ -146,8 +138,11 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
 
     /// <summary>Refuses further events where the state is full and the policy is to wait.</summary>
     /// <exception cref="StreamFullException">The state is full.</exception>
+    /// <exception cref="MemoryBudgetException">The instance's memory is.</exception>
     public void EnsureRoom()
     {
+        Rows.LimitMemory();
+        _services.Memory.EnsureFits(Stream);
         if (Stream.Spec.State.WhenFull == FullStatePolicy.Pause && IsFull)
             throw new StreamFullException(StreamFullException.Describe(Place, Stream.Spec.State, State.Keys, State.Bytes));
     }
@@ -215,7 +210,11 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         StateBlob? blob = null;
         if (file is not null)
         {
-            blob = await _services.States.PutAsync(Place, $"{commit:D12}-{kind.ToString().ToLowerInvariant()}", file, kind != OutboxKind.Results ? MaxInlineBytes : _outbox.Gathers ? 0 : _services.States.HeldResults, cancellationToken);
+            var inline = kind == OutboxKind.Results ? _services.States.HeldResults : MaxInlineBytes;
+            // Results that wait for others would be written again with each commit.
+            if (kind == OutboxKind.Results && _outbox.Gathers && !_endsCycle)
+                inline = 0;
+            blob = await _services.States.PutAsync(Place, $"{commit:D12}-{kind.ToString().ToLowerInvariant()}", file, inline, cancellationToken);
             _outbox.Keep(blob, file);
         }
         _output.Add(describe(new OutboxEntry(kind, commit, blob, rows)));
@@ -282,6 +281,9 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         await AddAsync(OutboxKind.Poison, file, events.Count, e => e with { FirstSequence = first }, cancellationToken);
     }
 
+    /// <summary>Notes that the next output ends a <see cref="CommitCycle"/>.</summary>
+    public void EndCycle() => _endsCycle = true;
+
     /// <summary>Commits the position with the rows and the output, and then sends the output.</summary>
     /// <param name="position">The last commit with its position moved on; everything else is filled in here.</param>
     /// <param name="cancellationToken">Cancels the work.</param>
@@ -292,10 +294,11 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     /// <summary>Records what has changed since the last commit, output that was sent and alarms, and deletes unused files.</summary>
     public async Task TidyAsync(CancellationToken cancellationToken)
     {
-        var hasSentAll = State.Outbox.Count > 0 && _outbox.Unsent.Count == 0;
+        Rows.LimitMemory();
+        var hasSentAll = State.Outbox.Count > 0 && _outbox.Unsent.Count == 0 && !ExpectsNextCycle;
         var hasOtherAlarms = State.Alarms.Any(a => a.Kind is StreamAlarm.Failing or StreamAlarm.OutOfMemory) || HubAlarm is null == State.Alarms.Any(a => a.Kind == StreamAlarm.OtherHub);
         // The commit's number stays, as the shuffle expects a message for each.
-        if (hasSentAll || hasOtherAlarms || _checkpoints.HasCompacted || (_abandoned.Count > 0 && State.Commit > 0))
+        if (hasSentAll || hasOtherAlarms || Rows.HasCompacted || (_abandoned.Count > 0 && State.Commit > 0))
             await SaveAsync(State, cancellationToken);
         await DeleteGarbageAsync(0, cancellationToken);
     }
@@ -325,6 +328,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     /// <exception cref="SinkFailedException">Something could not be sent.</exception>
     public async Task PublishAsync(CancellationToken cancellationToken, bool isLast = false)
     {
+        ExpectsNextCycle &= !isLast;
         try
         {
             await _outbox.PublishAsync(this, isLast, cancellationToken);
@@ -354,17 +358,14 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _checkpoints.Dispose();
-        Task.Dispose();
+        Rows.Dispose();
         Times?.Dispose();
         Folder.Dispose();
     }
 
     private async Task RestoreAsync(CancellationToken cancellationToken)
     {
-        var files = await _services.States.CopyAsync(State.RowFiles(), Folder, cancellationToken);
-        await Task.RestoreAsync(files, State.Position, cancellationToken);
-        files.ForEach(PortableFile.Delete);
+        await Rows.RestoreAsync(State, cancellationToken);
         await RefreshReferencesAsync(cancellationToken);
         // The last session may have ended before it emitted what it had committed.
         if (_totals.IsOutdated || (_totals.IsEmitter && State.Keys > 0))
@@ -382,17 +383,11 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         var now = _services.Time.GetUtcNow();
         if (State.Commit == 0 && position.Commit == 1 && _outbox.Begins)
             _output.AddRange(new[] { OutboxKind.Results, OutboxKind.Late }.Where(kind => !_output.Exists(e => e.Kind == kind)).Select(kind => new OutboxEntry(kind, 1, null, 0)));
-        var files = await _checkpoints.WriteAsync(State, position.Commit, cancellationToken);
-        Task.Compact(Stream.Spec.State.MaxKeys, forgets: Stream.Spec.State.WhenFull == FullStatePolicy.CloseOldest && IsFull);
-        var size = Task.Measure(Stream.Spec.State.MaxKeys);
-        if (size.Keys > Stream.Spec.State.MaxKeys && Place.Stage == StreamStage.Shuffle)
-        {
-            // What is kept only for senders that are silent goes first.
-            Task.Confirm(Math.Max(Task.ClosedTo, long.MinValue / 2) - Micros.Of(Stream.Spec.Late.Allowed));
-            size = Task.Measure(Stream.Spec.State.MaxKeys);
-        }
-        var keys = size.Keys + size.DeduplicationKeys;
-        var fullAt = IsFull || keys > Stream.Spec.State.MaxKeys ? now : State.FullAt;
+        position = await Rows.WriteAsync(State, position, cancellationToken);
+        if (position.Commit > State.Commit)
+            (ExpectsNextCycle, _endsCycle) = (_endsCycle, _endsCycle && Totals.IsOwing);
+        var output = _output.ConvertAll(entry => entry with { EndsCycle = ExpectsNextCycle });
+        var fullAt = IsFull || position.Keys > Stream.Spec.State.MaxKeys ? now : State.FullAt;
         var results = _output.FindAll(e => e is { Kind: OutboxKind.Results, Blob: not null }).ConvertAll(e =>
             new KeptResult(position.Commit, e.Blob!, e.Rows, e.Windows, now)
             {
@@ -403,27 +398,23 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         {
             CommittedAt = now,
             ReplayedSince = _replayedSince,
-            Snapshot = files.Snapshot,
-            Deltas = files.Deltas,
-            Outbox = [.. _outbox.Unsent, .. _output],
+            Layout = Stream.Layout,
+            Outbox = [.. _outbox.Unsent, .. output],
             Results = KeptResult.Latest([.. State.Results, .. results]),
             Inherited = results.Count > 0 ? null : State.Inherited,
             Rate = position.Rate.At(now, position.Counters.Events),
-            Position = Task.Position,
-            Keys = keys,
-            Bytes = size.Bytes,
             FullAt = fullAt,
             Drift = Scorer.Drift,
         };
-        var raised = new[] { _sinkAlarm, _references.Alarm, HubAlarm, PartitionAlarms.OfMissingValues(Task, State, now) }
+        var raised = new[] { _sinkAlarm, _references.Alarm, HubAlarm, PartitionAlarms.OfMissingValues(Rows, State, now) }
             .OfType<StreamAlarm>().Concat(_outbox.Report.Alarms);
         next = next with { Alarms = [.. PartitionAlarms.Of(Place, Stream.Spec.State, State, next), .. raised] };
         next = PartitionAlarms.NoteEnded(State, next, now);
         _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
         _garbage.AddRange(State.Files().Except(next.Files()).Concat(_abandoned));
         (State, _abandoned) = (next, []);
-        _checkpoints.Compact(State);
-        _outbox.Add(_output);
+        Rows.Committed(State);
+        _outbox.Add(output);
         _output.Clear();
         await PublishAsync(cancellationToken);
         await PackResultsAsync(cancellationToken);

@@ -256,6 +256,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         await EnsureOwnerAsync(acquires: _command != Command.Continue, cancellationToken);
         try
         {
+            services.Memory.EnsureFits(stream);
             var loaded = _loaded ??= await LoadAsync(cancellationToken);
             await loaded.Session.PublishAsync(cancellationToken);
             await work(loaded);
@@ -312,7 +313,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         if (ReleasedPartitions.HasMisplacedStates(session))
         {
             session.Dispose();
-            throw new InvalidDataException(ReleasedPartitions.Mismatch);
+            throw new StateLayoutException(ReleasedPartitions.Mismatch);
         }
 
         IPartitionProcessor processor = place.Stage == StreamStage.Input
@@ -392,7 +393,8 @@ internal interface IPartitionProcessor
 internal sealed record WorkerServices(
     DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log,
     IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger, PseudonymKeys Keys, StateCompactor Compactor,
-    BacklogSlots Backlogs, BatchInterval Batches, StreamOptions Options);
+    BacklogSlots Backlogs, BatchInterval Batches, StreamOptions Options, DatasetSinkServices Datasets, MemoryBudget Memory,
+    SenderTasks Senders);
 
 /// <summary>Parameters of the runtime that are not settings.</summary>
 internal sealed record StreamOptions

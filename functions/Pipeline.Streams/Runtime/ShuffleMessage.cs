@@ -20,10 +20,15 @@ internal sealed record ShuffleMessage(
     public const int MaxInlineBytes = 700 * 1024;
 
     private const byte Version = 1;
+    private const byte IdleSender = 1;
+    private const byte EndOfCycle = 2;
     private const int FixedBytes = 1 + 4 + 4 + 8 + 8 + 1;
 
     /// <summary>Its place in the shuffle hub, once it is received.</summary>
     public long SequenceNumber { get; init; }
+
+    /// <summary>Whether its commit has ended a <see cref="CommitCycle"/>.</summary>
+    public bool EndsCycle { get; init; }
 
     /// <summary>The message as bytes.</summary>
     public byte[] Encode()
@@ -36,7 +41,8 @@ internal sealed record ShuffleMessage(
         BinaryPrimitives.WriteInt32LittleEndian(at[5..], Source);
         BinaryPrimitives.WriteInt64LittleEndian(at[9..], Commit);
         BinaryPrimitives.WriteInt64LittleEndian(at[17..], Watermark ?? long.MinValue);
-        at[25] = Idle ? (byte)1 : (byte)0;
+        at[25] = EndsCycle ? EndOfCycle : default;
+        if (Idle) at[25] = IdleSender;
         BinaryPrimitives.WriteUInt16LittleEndian(at[26..], (ushort)stream.Length);
         BinaryPrimitives.WriteUInt16LittleEndian(at[28..], (ushort)reference.Length);
         stream.CopyTo(at[30..]);
@@ -74,11 +80,12 @@ internal sealed record ShuffleMessage(
             BinaryPrimitives.ReadInt32LittleEndian(at[5..]),
             BinaryPrimitives.ReadInt64LittleEndian(at[9..]),
             watermark == long.MinValue ? null : watermark,
-            at[25] == 1,
+            at[25] == IdleSender,
             reference == 0 ? null : Encoding.UTF8.GetString(at.Slice(30 + stream, reference)),
             received.Body[(30 + stream + reference)..])
         {
             SequenceNumber = received.SequenceNumber,
+            EndsCycle = at[25] == EndOfCycle,
         };
     }
 }

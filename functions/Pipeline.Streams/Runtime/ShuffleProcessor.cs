@@ -19,6 +19,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private readonly Dictionary<int, SourceState> _sources = new(session.State.Sources);
     private readonly List<EventReceiver> _receivers = session.Stream.Compiled.GathersEvents ? [.. session.Stream.Spec.Sources.Select((_, i) => new EventReceiver(session.Stream, i))] : [];
     private readonly List<PoisonEvent> _poison = [];
+    private readonly HeldMessages _held = new(services.Time);
+    private readonly long _firstCommit = session.State.Commit;
     private int? _senders;
     private long _uncommittedBytes;
     private StreamCounters _counters = session.State.Counters;
@@ -28,6 +30,12 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// log first.</summary>
     public async Task ProcessAsync(IReadOnlyList<ShuffleMessage> messages, bool isBehind, CancellationToken cancellationToken)
     {
+        // A session that has not committed may be unloaded.
+        if (!isBehind && session.State.Commit > _firstCommit && _held.TryHold(messages, _sources))
+            return;
+        messages = [.. _held.Take(), .. messages];
+        if (messages.Any(message => message.EndsCycle))
+            session.EndCycle();
         await CountSendersAsync(cancellationToken);
         if (LastBeforeGap(messages, isBehind) is { } known)
             await CatchUpAsync(known + 1, messages[0].SequenceNumber - 1, cancellationToken);
@@ -37,6 +45,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <inheritdoc/>
     public async Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken)
     {
+        if (_held.AreDue)
+            await ProcessAsync([], isBehind, cancellationToken);
         await CountSendersAsync(cancellationToken);
         // A stream that was failing when this host started may have missed messages that were delivered. Those of expected senders may be on their way.
         if (isBehind || (isFirst && session.State.Alarms.Count > 0) || HasWaitedEnough)

@@ -124,6 +124,9 @@ internal sealed record ActiveStream(StreamDefinition Definition, string ETag, Co
     /// <summary>The query.</summary>
     public StreamQuery Query => Compiled.Query;
 
+    /// <summary>How this version lays out its state.</summary>
+    public StoredLayout Layout => field ??= StoredLayout.Of(this);
+
     /// <summary>Whether several partitions write the same key of a sink, so that one may delete what another has inserted.</summary>
     public bool SplitsSinkKeys => Definition.StateLayout <= StateLayout.Release11 && Query is { IsTotal: true, HasHistory: false }
         && Query.Shuffle([]) == ShuffleBy.Keys && !Query.ShuffleKeys.SequenceEqual(Query.ForSinks(KeysOfSinks, false).ShuffleKeys);

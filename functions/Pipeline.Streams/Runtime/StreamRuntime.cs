@@ -22,7 +22,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     {
         (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
         Workers = new PartitionWorkers(catalog, services, ownership);
-        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, TruncateAsync, RepartitionAsync);
+        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, TruncateAsync, RepartitionAsync, ReplayAsync);
         Timer = new StreamTimer(Scheduler, services.Options, services.Time);
     }
 
@@ -160,6 +160,15 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     private Task RepartitionAsync(ActiveStream stream, CancellationToken cancellationToken) =>
         ReplaceGenerationAsync(stream, () => _generations.RepartitionAsync(stream, cancellationToken), cancellationToken);
 
+    private async Task ReplayAsync(ActiveStream stream, CancellationToken cancellationToken)
+    {
+        if (await _generations.FindReplayAsync(stream, cancellationToken) is not { } next)
+            return;
+        LogReplay(stream.Name);
+        await ReplaceGenerationAsync(
+            stream, () => _generations.BeginAsync(stream, stream.ETag, next, retained: [], cancellationToken), cancellationToken);
+    }
+
     private async Task ReplaceGenerationAsync(ActiveStream stream, Func<Task> begin, CancellationToken cancellationToken)
     {
         await using (await SuspendAsync(stream, cancellationToken))
@@ -267,6 +276,9 @@ public sealed partial class StreamRuntime : IAsyncDisposable
 
     [LoggerMessage(2, LogLevel.Warning, "Partition {Partition} of stream '{Stream}' failed to process its events; retrying")]
     private partial void LogBehind(Exception error, int partition, string stream);
+
+    [LoggerMessage(8, LogLevel.Warning, "The state of stream '{Stream}' has another layout than its plan; reading its log again")]
+    private partial void LogReplay(string stream);
 
     [LoggerMessage(4, LogLevel.Warning,
         "Stream '{Stream}' was changed while events were in flight in the shuffle; output that its sinks did not accept is lost")]

@@ -73,6 +73,9 @@ internal sealed record PartitionState
     /// <summary>Of the shuffle: the senders, by partition.</summary>
     public IReadOnlyDictionary<int, SourceState> Sources { get; init; } = new Dictionary<int, SourceState>();
 
+    /// <summary>What the planner made of the query when this was committed; null in states of earlier versions.</summary>
+    public StoredLayout? Layout { get; init; }
+
     /// <summary>The whole state of a moment; null where the deltas are all.</summary>
     public StateBlob? Snapshot { get; init; }
 
@@ -168,6 +171,10 @@ internal sealed record OutboxEntry(OutboxKind Kind, long Commit, StateBlob? Blob
     /// <summary>Whether a message of the shuffle names its file instead of holding the rows. The receiver deletes that file.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHandedOver { get; init; }
+
+    /// <summary>Whether its commit has ended a <see cref="CommitCycle"/>, so that it has waited long enough.</summary>
+    [JsonIgnore]
+    public bool EndsCycle { get; init; }
 
     /// <summary>The sequence number of the first event in it.</summary>
     public long FirstSequence { get; init; }

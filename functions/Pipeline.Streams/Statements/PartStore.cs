@@ -43,6 +43,17 @@ internal sealed class PartStore(DatasetCatalog datasets, TableCommitter tables)
         }, ct);
     }
 
+    /// <summary>Makes the table of a new view one of the <see cref="TotalsTables"/>.</summary>
+    public Task MarkAsTotalsAsync(string name, CancellationToken ct) => tables.CommitAsync(
+        name,
+        table => StreamingViews.Of(table) is not { } view || TotalsTables.Is(table) ? null : new TableChange("SET TBLPROPERTIES")
+        {
+            Columns = ParquetCarrier.WithStoredNames(view.Stream!.Columns),
+            StreamingView = view,
+            Properties = TotalsTables.Properties,
+        },
+        ct);
+
     /// <summary>Takes back a write, given what the name had before it.</summary>
     public Task RestoreAsync(string name, ViewDefinition? before, CancellationToken ct) =>
         before is null ? tables.DeleteAsync(name, ct) : WriteAsync(name, before, ct);

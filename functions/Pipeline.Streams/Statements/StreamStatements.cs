@@ -53,6 +53,9 @@ internal sealed class StreamStatements(
             foreach (var owner in owners) await ApplyAsync(owner, without: [], isDefined: false, ct);
             throw PartOptions.InStatement(e);
         }
+
+        if (before is null && await streams.EmitsTotalsAsync(StreamingViews.StreamOf(part.Name), ct))
+            await store.MarkAsTotalsAsync(part.Name, ct);
     }
 
     public async Task BeforeDropAsync(IReadOnlyList<NamedStreamPart> parts, CancellationToken ct)

@@ -24,7 +24,8 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
             foreach (var dataset in await writer.DatasetsAsync(cancellationToken))
             {
                 var small = (await listing.ReadAsync(dataset, null, cancellationToken)).Count(f => f.Length < options.TargetBytes / 2);
-                if (small >= options.MinFiles) await StartAsync(client, dataset, cancellationToken);
+                if (small >= options.MinFiles || await IsVacuumDueAsync(dataset, cancellationToken))
+                    await StartAsync(client, dataset, cancellationToken);
             }
         }
 
@@ -54,6 +55,11 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
         var id = await StartAsync(client, name, cancellationToken);
         return Responses.Ok(new CompactionStarted(name, id, client.CreateHttpManagementPayload(id).StatusQueryGetUri), StatusCodes.Status202Accepted);
     }
+
+    // Running totals leave replaced files, however few their table has.
+    private async Task<bool> IsVacuumDueAsync(string dataset, CancellationToken cancellationToken) => time.GetUtcNow().Minute < 5
+        && await listing.Log.FindAsync(dataset, cancellationToken) is { } table && TotalsTables.Is(table)
+        && table.Removed.Count >= options.MinFiles;
 
     private async Task SweepAsync(string dataset, CancellationToken cancellationToken)
     {

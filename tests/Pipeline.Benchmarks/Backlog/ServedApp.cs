@@ -28,14 +28,17 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
         }
     }
 
+    public int ProcessId => process.Id;
+
     public PipelineClient Client => client;
 
     private string KafkaAddress => KafkaPort().Match(process.Said).Groups[1].Value;
 
     /// <summary>Starts an app with hubs of its own, or one that reads those of another app over AMQP, as on Azure.</summary>
-    public static async Task<ServedApp> StartAsync(string root, ServedApp? hubs, CancellationToken cancellationToken)
+    public static async Task<ServedApp> StartAsync(
+        string root, ServedApp? hubs, CancellationToken cancellationToken, Dictionary<string, string>? more = null)
     {
-        var settings = new Dictionary<string, string> { ["PipelineHub1"] = "bids", ["PipelineHub2"] = "auctions" };
+        var settings = new Dictionary<string, string>(more ?? []) { ["PipelineHub1"] = "bids", ["PipelineHub2"] = "auctions" };
         if (hubs is null)
         {
             foreach (var hub in (string[])["bids", "auctions", "flights", "pipeline-shuffle"])
@@ -106,6 +109,9 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
         // The end of the input, which Flink sees at the end of its files.
         await client.FlushStreamAsync(name, cancellationToken);
     }
+
+    /// <summary>Runs a script of SQL statements.</summary>
+    public Task SqlAsync(string sql, CancellationToken cancellationToken) => RunAsync(["query", sql], cancellationToken);
 
     /// <summary>Saves a dataset's rows as a Parquet file.</summary>
     public Task SaveAsync(string dataset, string file, CancellationToken cancellationToken) =>

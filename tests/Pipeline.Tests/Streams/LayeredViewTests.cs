@@ -69,6 +69,8 @@ public sealed class LayeredViewTests : StreamingApp
 
         await App.RunAsync("stream", "pause", "copy");
         await RejectsAsync("'copy' lacks events", "flush");
+        await SendAsync("""{"page": "a", "n": 5}""");
+        Assert.Contains("Its stream has a lag of 1.", await Http.GetStringAsync("lineage"));
     }
 
     [Fact]

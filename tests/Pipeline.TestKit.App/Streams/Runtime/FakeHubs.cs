@@ -25,6 +25,8 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     /// <summary>How often a log was read beside the trigger.</summary>
     public int Reads { get; private set; }
 
+    public int RangeRequests { get; private set; }
+
     /// <summary>A hub that cannot be asked; null for none.</summary>
     public string? Unreachable { get; set; }
 
@@ -66,6 +68,7 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
 
     public async Task<LogRange> RangeAsync(string hub, int partition, CancellationToken cancellationToken)
     {
+        RangeRequests++;
         await RangeGate;
         var log = Log(hub, partition);
         return new LogRange(

@@ -57,6 +57,8 @@ internal sealed class StreamHost : IAsyncDisposable
     /// <summary>Finds and erases people in what streams keep.</summary>
     public ISubjectKeeper Subjects => _services.GetServices<ISubjectKeeper>().Single(keeper => keeper.Place == "streams");
 
+    public T Get<T>() where T : notnull => _services.GetRequiredService<T>();
+
     public StreamRuntime Runtime => _services.GetRequiredService<StreamRuntime>();
 
     /// <summary>Makes a stream, or changes it, and gives what becomes of it.</summary>

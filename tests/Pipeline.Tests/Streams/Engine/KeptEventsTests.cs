@@ -78,7 +78,7 @@ public sealed class KeptEventsTests : IDisposable
         await writer.ApplyAsync(batch, default);
         await writer.WriteSnapshotAsync(_folder["state.parquet"], default);
 
-        await Assert.ThrowsAsync<InvalidDataException>(() => reader.RestoreAsync([_folder["state.parquet"]], writer.Position, default));
+        await Assert.ThrowsAsync<StateLayoutException>(() => reader.RestoreAsync([_folder["state.parquet"]], writer.Position, default));
     }
 
     [Theory]

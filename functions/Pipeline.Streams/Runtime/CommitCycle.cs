@@ -1,0 +1,63 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Pipeline.Streams;
+
+/// <summary>
+/// Paces an input partition of a stream that writes only to datasets. Their rows are due within the commit interval, so a steady, small
+/// flow is buffered and committed once in each cycle. After a crash, the buffered events are read from the log again.
+/// </summary>
+/// <remarks>
+/// Cycles follow the wall clock, so all partitions of a stream commit together, on whichever instances. The shuffle then commits once for
+/// all of their messages (<see cref="HeldMessages"/>), and the sinks take its output at once. The first commits after a quiet time are not
+/// delayed.
+/// </remarks>
+internal sealed class CommitCycle(TimeSpan length, TimeSpan offset, TimeProvider time)
+{
+    /// <summary>So many events are worth a commit of their own.</summary>
+    public const int MaxBufferedEvents = 5_000;
+
+    // A flow is steady after so many commits without a quiet time, or after fewer that span a cycle.
+    private const int BurstCommits = 20;
+    private const int SlowBurstCommits = 4;
+
+    // What the shuffle and the sinks have of the commit interval.
+    private static readonly TimeSpan s_reserve = TimeSpan.FromSeconds(2);
+
+    private DateTimeOffset _busySince;
+    private DateTimeOffset _arrivedAt;
+    private DateTimeOffset _committedAt;
+    private int _commits;
+
+    /// <summary>Whether a cycle has ended since the last commit.</summary>
+    public bool HasEnded => NumberAt(time.GetUtcNow()) != NumberAt(_committedAt);
+
+    /// <summary>The cycle of a stream; null if its output cannot wait, or its partitions would be taken for idle meanwhile.</summary>
+    public static CommitCycle? Of(ActiveStream stream, WorkerServices services)
+    {
+        var length = services.Datasets.Interval - s_reserve;
+        if (!stream.Compiled.WritesOnlyDatasets || length < s_reserve || stream.Spec.Watermark.Idle < 2 * length)
+            return null;
+        // Streams take turns.
+        var offset = length * (SHA256.HashData(Encoding.UTF8.GetBytes(stream.Name))[0] / 256.0);
+        return new CommitCycle(length, offset, services.Time);
+    }
+
+    /// <summary>Whether so many uncommitted events wait for the end of the cycle.</summary>
+    public bool Buffers(long events) =>
+        events < MaxBufferedEvents && (_commits >= BurstCommits || (_commits >= SlowBurstCommits && _committedAt - _busySince >= length));
+
+    /// <summary>Notes that events have arrived.</summary>
+    public void Arrived()
+    {
+        var now = time.GetUtcNow();
+        if (now - _arrivedAt >= 2 * length)
+            (_busySince, _commits) = (now, 0);
+        _arrivedAt = now;
+    }
+
+    /// <summary>Notes a commit.</summary>
+    public void Committed() => (_committedAt, _commits) = (time.GetUtcNow(), Math.Min(_commits + 1, BurstCommits));
+
+    private long NumberAt(DateTimeOffset moment) => (moment.UtcTicks + offset.Ticks) / length.Ticks;
+}

@@ -1,0 +1,121 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Pipeline.Storage;
+
+namespace Pipeline.Streams;
+
+/// <summary>An engine that input partitions use in turn, with its folder.</summary>
+internal sealed record SenderTask(StreamTask Task, TaskFolder Folder, long OpenedAt) : IDisposable
+{
+    public long ReturnedAt { get; set; }
+
+    public void Dispose()
+    {
+        Task.Dispose();
+        Folder.Dispose();
+    }
+}
+
+/// <summary>The engines of <see cref="TransientRows"/>: one for each stream, and more while its partitions are busy at the same time.</summary>
+internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
+{
+    private static readonly TimeSpan s_spareTimeout = TimeSpan.FromSeconds(10);
+
+    // The rows that an engine has deleted still take memory.
+    private static readonly TimeSpan s_maxAge = TimeSpan.FromMinutes(10);
+
+    private readonly ConditionalWeakTable<ActiveStream, Pool> _pools = [];
+
+    /// <summary>The pool of a stream. The caller must leave it.</summary>
+    public Pool Join(ActiveStream stream) => _pools.GetValue(stream, own => new Pool(own.Query, memory, time)).Join();
+
+    /// <summary>The engines of one version of a stream.</summary>
+    [SuppressMessage("Design", "CA1001", Justification = "Its semaphore has no wait handle, and partitions may join it again.")]
+    internal sealed class Pool(StreamQuery query, MemoryBudget memory, TimeProvider time)
+    {
+        // A turn is the right to take an idle engine, or to open one if there is none.
+        private readonly SemaphoreSlim _turns = new(1);
+        private readonly List<SenderTask> _idle = [];
+        private int _members;
+
+        public Pool Join()
+        {
+            lock (_idle) _members++;
+            return this;
+        }
+
+        /// <summary>An idle engine, or a new one after a timeout.</summary>
+        public async Task<SenderTask> BorrowAsync(TimeSpan timeout, CancellationToken ct) =>
+            (await _turns.WaitAsync(timeout, ct) ? TakeIdle() : null) ?? Open();
+
+        /// <summary>Takes back an engine without rows.</summary>
+        public void Return(SenderTask task)
+        {
+            if (time.GetElapsedTime(task.OpenedAt) > s_maxAge)
+            {
+                Discard(task);
+                return;
+            }
+
+            task.ReturnedAt = time.GetTimestamp();
+            lock (_idle) _idle.Add(task);
+            _turns.Release();
+        }
+
+        /// <summary>Closes a borrowed engine.</summary>
+        public void Discard(SenderTask task)
+        {
+            task.Dispose();
+            if (_turns.CurrentCount == 0) _turns.Release();
+        }
+
+        /// <summary>Closes the engines that were needed only for a while.</summary>
+        public void Trim()
+        {
+            lock (_idle)
+            {
+                while (_idle is [var oldest, _, ..] && time.GetElapsedTime(oldest.ReturnedAt) > s_spareTimeout && _turns.Wait(0))
+                {
+                    _idle.RemoveAt(0);
+                    oldest.Dispose();
+                }
+            }
+        }
+
+        /// <summary>The last partition to leave closes the engines.</summary>
+        public void Leave()
+        {
+            lock (_idle)
+            {
+                if (--_members > 0) return;
+                _idle.ForEach(task => task.Dispose());
+                _idle.Clear();
+            }
+        }
+
+        private SenderTask? TakeIdle()
+        {
+            lock (_idle)
+            {
+                if (_idle is not [.., var latest]) return null;
+                _idle.RemoveAt(_idle.Count - 1);
+                return latest;
+            }
+        }
+
+        private SenderTask Open()
+        {
+            var folder = TaskFolder.Create();
+            try
+            {
+                var options = new StreamTaskOptions { Folder = folder.Path, IsPartial = true, MemoryLimitBytes = memory.Limit() };
+                return new SenderTask(StreamTask.Open(query, options), folder, time.GetTimestamp());
+            }
+            catch
+            {
+                folder.Dispose();
+                throw;
+            }
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Sql;
+using Pipeline.Storage;
+using Pipeline.Streams;
+using Pipeline.Tests.Storage;
+using Pipeline.Tests.Streams.Runtime;
+
+namespace Pipeline.Tests.Streams.Cost;
+
+/// <summary>Views over the source <c>s</c> on a fake clock, with the default commit interval and Azure's batch interval.</summary>
+internal sealed class LiveViewBed(int partitions = 4, bool hasLeases = false, Action<IServiceCollection>? configure = null)
+    : IAsyncDisposable
+{
+    private static readonly TimeSpan s_batchInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly int[] _delivered = new int[partitions];
+    private readonly int[] _shuffled = new int[partitions];
+    private StreamHost? _host;
+
+    public StreamBed Bed { get; } = new(partitions, hasLeases);
+
+    public StreamHost Host => _host ??= Bed.Host(gathers: true, configure: services =>
+    {
+        services.AddSingleton(new BatchInterval(s_batchInterval));
+        configure?.Invoke(services);
+    });
+
+    /// <summary>Creates or replaces the source, with the columns <c>k</c> and <c>v</c> and further ones.</summary>
+    public Task DefineSourceAsync(params string[] more)
+    {
+        var columns = new JsonObject { ["k"] = "VARCHAR", ["v"] = "BIGINT" };
+        foreach (var name in more) columns[name] = "BIGINT";
+        return DefineAsync("s", "SELECT 1", [], new(StreamPartKind.Source, $$"""{ "hub": "trades", "columns": {{columns}} }"""));
+    }
+
+    public Task DefineViewAsync(string name, string query, string? key = null) => DefineAsync(
+        name, query, StreamQueryText.Tables(query), new(StreamPartKind.View, key is null ? "{}" : $$"""{ "key": ["{{key}}"] }"""));
+
+    public void Send(int partition, string key, long value) =>
+        Bed.Hubs.Append("trades", partition % partitions, $$"""{"k":"{{key}}","v":{{value}}}""");
+
+    /// <summary>Lets a second pass: four deliveries, each after some events were sent, and a tick.</summary>
+    public async Task RunSecondAsync(Action? send = null)
+    {
+        for (var quarter = 0; quarter < 4; quarter++)
+        {
+            send?.Invoke();
+            await DeliverAfterAsync(s_batchInterval);
+        }
+
+        await TickAsync();
+    }
+
+    public async Task DeliverAfterAsync(TimeSpan time)
+    {
+        Bed.Time.Advance(time);
+        for (var partition = 0; partition < partitions; partition++)
+        {
+            var (first, end) = (_delivered[partition], Bed.Hubs.Log("trades", partition).Count);
+            if (end > first) await Host.DeliverAtOnceAsync(partition, first, end - first);
+            _delivered[partition] = end;
+        }
+
+        await ShuffleAsync();
+    }
+
+    public async Task TickAsync()
+    {
+        await Host.TickAsync();
+        await ShuffleAsync();
+    }
+
+    /// <summary>Ends the host without another write.</summary>
+    public async Task KillAsync()
+    {
+        Bed.Store.Before = _ => throw new IOException("The host is dead.");
+        await Host.DisposeAsync();
+        Bed.Store.Before = _ => Task.CompletedTask;
+        _host = null;
+    }
+
+    public Task FlushAsync(string view) => Host.Runtime.CatchUpAsync(view, default);
+
+    public async Task<List<string>> ReadAsync(string view, string row) =>
+        [.. (await DatasetFetcher.ReadAsync(Bed.Store.Inner, view, row)).Order(StringComparer.Ordinal)];
+
+    public async Task<DeltaSnapshot> TableAsync(string view) => (await Host.Get<DatasetListing>().Log.FindAsync(view, default))!;
+
+    public List<FileInfo> Files(params string[] folder) =>
+        [.. new DirectoryInfo(Path.Combine([Bed.Folder, .. folder])).EnumerateFiles("*", SearchOption.AllDirectories)];
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_host is not null) await _host.DisposeAsync();
+        Bed.Dispose();
+    }
+
+    /// <summary>Delivers one message at a time, as they arrive from different senders.</summary>
+    public async Task ShuffleAsync(int maxMessages = int.MaxValue)
+    {
+        for (var partition = 0; partition < partitions; partition++)
+        {
+            foreach (var message in Bed.Hubs.Log(FakeHubs.Shuffle, partition).Skip(_shuffled[partition]).Take(maxMessages))
+            {
+                await Host.Runtime.ShuffleAsync(partition, [message], default);
+                _shuffled[partition]++;
+            }
+        }
+    }
+
+    private async Task DefineAsync(string name, string query, IEnumerable<string> tables, StreamPart part)
+    {
+        var statements = Host.Get<StreamStatements>();
+        var definition = new ViewDefinition(query, tables.ToDictionary(table => table)) { Stream = part };
+        await statements.CreateAsync((await statements.PlanAsync(new NamedStreamPart(name, definition), default)).Part, default);
+        await Host.Runtime.Scheduler.WhenIdleAsync();
+    }
+}
