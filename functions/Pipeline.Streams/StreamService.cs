@@ -295,11 +295,15 @@ public sealed class StreamService
     private static StreamStart Start(StreamStart start, DateTimeOffset now) =>
         start is { Earliest: false, Time: null } ? start with { Time = now } : start;
 
+    private static string[] DescribeScoring(CompiledStream compiled) =>
+        compiled.Model is { } model
+            ? [$"scores rows with version {model.Version} of model {model.Model}, as {compiled.Spec.Score!.As}"]
+            : [];
+
     private static StreamView View(StreamDefinition definition, CompiledStream? compiled) => new(
         definition.Name, definition.Status, definition.Generation, definition.Hubs[0], definition.CreatedAt, definition.UpdatedAt,
         compiled is null ? null : [.. compiled.Result.Select(c => new ResultColumn(c.Name, c.Type))],
-        compiled is null ? null : [.. compiled.Query.Description, .. compiled.Model is { } model ? [$"scores rows with version {model.Version} of model {model.Model}, as {compiled.Spec.Score!.As}"] : Array.Empty<string>(),
-            DescribeShuffle(definition, compiled)])
+        compiled is null ? null : [.. compiled.Query.Description, .. DescribeScoring(compiled), DescribeShuffle(definition, compiled)])
     {
         Owner = definition.Owner,
         Warnings = compiled?.Query.Plan.Warnings is [_, ..] warnings ? warnings : null,

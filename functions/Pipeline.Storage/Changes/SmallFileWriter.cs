@@ -76,7 +76,8 @@ internal sealed class SmallFileWriter(DatasetCatalog catalog, DeltaSnapshot tabl
         var added = new DeltaAdd[files.Count];
         await Parallel.ForAsync(
             0, files.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = ct },
-            async (i, token) => added[i] = await writer.AddAsync(table.Dataset, nameOf(i), files[i].Path, [], token) with { Footer = null });
+            async (i, token) =>
+                added[i] = await writer.AddAsync(table.Dataset, nameOf(i), files[i].Path, [], token) with { Footer = null });
         return added;
     }
 }

@@ -85,7 +85,7 @@ public sealed class StreamTask : IDisposable
         _deduplicator?.Count ?? 0,
         MemoryUse().InMemory);
 
-    /// <summary>Its memory, as it was up to a second ago: measuring it at each commit would cost as much as writing a few windows.</summary>
+    /// <summary>Its memory, up to a second ago. Measuring it at each commit would cost as much as writing a few windows.</summary>
     internal MemoryUse MemoryUse()
     {
         if (_memory is { } known && Stopwatch.GetElapsedTime(known.At) < s_memoryKept) return known.Use;

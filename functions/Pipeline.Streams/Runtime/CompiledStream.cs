@@ -28,8 +28,8 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     public bool WritesOnlyDatasets => Sinks.Count > 0 && Sinks.All(sink => sink is DatasetSink or UpsertSink);
 
     /// <summary>
-    /// Whether it is a view of running totals without a key. Each output rewrites all of its rows, so they are few, and one partition merges
-    /// them.
+    /// Whether it is a view of running totals without a key. Each output rewrites all of its rows, so they are few, and one partition
+    /// merges them.
     /// </summary>
     public bool IsSmallView => Spec.DefinedBy is not null && !GathersEvents && Sinks is [DatasetSink]
         && Query is { IsTotal: true, HasHistory: false, State.Table: null };

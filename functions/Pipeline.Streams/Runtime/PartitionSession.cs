@@ -214,7 +214,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             // Results that wait for others would be written again with each commit.
             if (kind == OutboxKind.Results && _outbox.Gathers && !_endsCycle)
                 inline = 0;
-            blob = await _services.States.PutAsync(Place, $"{commit:D12}-{kind.ToString().ToLowerInvariant()}", file, inline, cancellationToken);
+            var name = $"{commit:D12}-{kind.ToString().ToLowerInvariant()}";
+            blob = await _services.States.PutAsync(Place, name, file, inline, cancellationToken);
             _outbox.Keep(blob, file);
         }
         _output.Add(describe(new OutboxEntry(kind, commit, blob, rows)));

@@ -18,7 +18,8 @@ internal static class SteadySender
         for (; !stop.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None); sent += Batch)
         {
             var events = Enumerable.Range(sent, Batch).Select(i => new EventData($$"""{"k":{{i * 7 % 1000}},"v":{{i}}}"""));
-            await producer.SendAsync(events, new SendEventOptions { PartitionId = Figures.Whole(sent / Batch % 4) }, CancellationToken.None);
+            var options = new SendEventOptions { PartitionId = Figures.Whole(sent / Batch % 4) };
+            await producer.SendAsync(events, options, CancellationToken.None);
         }
 
         return sent;

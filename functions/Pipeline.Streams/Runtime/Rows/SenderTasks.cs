@@ -16,7 +16,7 @@ internal sealed record SenderTask(StreamTask Task, TaskFolder Folder, long Opene
     }
 }
 
-/// <summary>The engines of <see cref="TransientRows"/>: one for each stream, and more while its partitions are busy at the same time.</summary>
+/// <summary>The engines of <see cref="TransientRows"/>: one for each stream, and more while its partitions are busy at once.</summary>
 internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
 {
     private static readonly TimeSpan s_spareTimeout = TimeSpan.FromSeconds(10);

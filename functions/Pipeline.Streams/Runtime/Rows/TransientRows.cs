@@ -17,7 +17,7 @@ internal sealed class TransientRows(SenderTasks.Pool pool, int partition) : IPar
 
     public bool HasCompacted => false;
 
-    /// <summary>Whether a partition's engine holds nothing of its own between commits, and its output may wait for another's step.</summary>
+    /// <summary>Whether a partition's engine holds nothing of its own between commits, and its output may wait for another's.</summary>
     public static bool Suffice(ActiveStream stream, StreamTaskOptions options, PartitionState state) =>
         options is { IsPartial: true, Deduplicate: null } && stream.Query.References.Count == 0 && !state.RowFiles().Any()
         && stream.Compiled.WritesOnlyDatasets;
