@@ -11,6 +11,15 @@ internal sealed record GatewayOptions(IPEndPoint Address, Uri App)
     /// <summary>Whether SQL means what it does in PostgreSQL, and not what it does in DuckDB.</summary>
     public bool IsPostgres { get; init; }
 
+    /// <summary>Whether each statement commits by itself, also after BEGIN. With DuckDB's SQL, it always does.</summary>
+    public bool IsAutocommit { get; init; }
+
+    /// <summary>Whether a transaction's changes are staged until it commits.</summary>
+    public bool HasTransactions => IsPostgres && !IsAutocommit;
+
+    /// <summary>Receives what an operator should know of the clients.</summary>
+    public Action<string> Warn { get; init; } = _ => { };
+
     /// <summary>Gives the certificate for a new connection; null for no TLS.</summary>
     public Func<SslStreamCertificateContext>? Certificate { get; init; }
 

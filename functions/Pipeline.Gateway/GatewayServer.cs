@@ -71,7 +71,7 @@ internal sealed class GatewayServer : IAsyncDisposable
             _slots.EnsureRoom();
             var settings = new SessionSettings(parameters, _options.IsPostgres);
             using var api = await handshake.SignInAsync(settings, _stop.Token);
-            await using var session = new Session(api, settings);
+            await using var session = new Session(api, settings, _options.Warn);
             var connection = new Connection(handshake.Stream, session, _options.Log);
             _slots.Admit(socket, cancelKey, connection, api.Key);
             await connection.RunAsync(cancelKey, _stop.Token);

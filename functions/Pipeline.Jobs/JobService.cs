@@ -67,8 +67,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
 
     /// <summary>The same for a query that has become a job, with the names that its request has resolved.</summary>
     internal Task<(string Id, string Kind)> SubmitQueryAsync(
-        DurableTaskClient client, ReadOnlyMemory<byte> json, DatasetCatalog catalog, CancellationToken cancellationToken) =>
-        StartAsync(client, Read(json, catalog), AnalystJobs.NewId(time.GetUtcNow()), null, cancellationToken);
+        DurableTaskClient client, ReadOnlyMemory<byte> json, DatasetCatalog catalog, CancellationToken ct, string? id = null) =>
+        StartAsync(client, Read(json, catalog), id ?? AnalystJobs.NewId(time.GetUtcNow()), null, ct);
 
     private async Task<(string Id, string Kind)> StartAsync(
         DurableTaskClient client, (JobSpec, ReadOnlyMemory<byte>) sent, string? id, Resumption? resumed,

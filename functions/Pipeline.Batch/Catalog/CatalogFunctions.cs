@@ -15,6 +15,7 @@ public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries quer
     [Function("GetCatalog")]
     [RequiresRole(Role.Analyst)]
     [Query(SqlSession.IdField, "Adds the temporary tables of this session.")]
+    [Query(QueryTransaction.Field, "Leaves out the tables that this transaction has dropped.")]
     [Query("table", "Lists only the dataset or view of this name.")]
     [Answers(200, typeof(IReadOnlyList<CatalogTable>))]
     public async Task<IActionResult> ListAsync(
@@ -24,6 +25,11 @@ public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries quer
         var session = (string?)request.Query[SqlSession.IdField];
         if (session is not null && !SqlSession.IsId(session))
             throw new SpecException("", "'session' must be 32 hex digits.", ProblemTypes.InvalidRequest);
+        var id = (string?)request.Query[QueryTransaction.Field];
+        if (id is not null && !TransactionScope.IsId(id))
+            throw new SpecException("", "'transaction' must be 16 hex digits.", ProblemTypes.InvalidRequest);
+        using var transaction = id is null ? null : await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken);
+        transaction?.Enter();
         return Responses.Ok(await _catalog.ListAsync(new SqlSession(Id: session), request.Query["table"], cancellationToken));
     }
 

@@ -27,6 +27,9 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
 
     protected override bool TakesOnlyLatestVersions => true;
 
+    public override TransactionMode TransactionMode =>
+        Statement.Action is CatalogAction.Truncate or CatalogAction.DropTable ? TransactionMode.Stages : TransactionMode.Outside;
+
     public override string CommandOf(BatchSpec spec)
     {
         var command = Statement.Action switch

@@ -14,6 +14,8 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
         new("COPY INTO t FROM 'lake:inbox'", "Loads the files of a folder that it has not loaded before.", Pages.Connections),
     ];
 
+    public override TransactionMode TransactionMode => _insert.Load is null ? TransactionMode.Stages : TransactionMode.Outside;
+
     public override string CommandOf(BatchSpec spec) => _insert.Load is null ? "INSERT" : LoadClause.Keywords;
 
     public override Task<OpenTable>? OpenAsync(

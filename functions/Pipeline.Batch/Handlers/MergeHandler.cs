@@ -15,6 +15,8 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
         new("MERGE INTO t USING s USING (id) WHEN MATCHED THEN UPDATE", "Inserts, updates and deletes rows by a source.", Pages.Statements),
     ];
 
+    public override TransactionMode TransactionMode => TransactionMode.Stages;
+
     public override string CommandOf(BatchSpec spec) => _merge.Operation;
 
     public override DataUse UseOf(BatchSpec spec, DataUse use) => ReadingTarget(spec, use);

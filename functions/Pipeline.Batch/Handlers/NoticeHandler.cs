@@ -11,6 +11,8 @@ internal sealed class NoticeHandler(NoticeStatement notice) : WriteHandler(notic
     public static IReadOnlyList<StatementForm> Forms =>
         [new("CREATE INDEX ON t (n)", "Has no effect, and warns of that. So do DROP INDEX and ANALYZE.", Pages.Tables)];
 
+    public override TransactionMode TransactionMode => TransactionMode.Reads;
+
     public override string CommandOf(BatchSpec spec) => _notice.Operation;
 
     public override DataUse UseOf(BatchSpec spec, DataUse use) => use with { IsPrivate = true };

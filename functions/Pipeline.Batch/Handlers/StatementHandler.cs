@@ -17,6 +17,9 @@ internal abstract class StatementHandler
     /// <summary>Whether it returns the rows of its query, so that it can be described, cached and run without a job.</summary>
     public virtual bool IsQuery => false;
 
+    /// <summary>How it runs in a transaction.</summary>
+    public virtual TransactionMode TransactionMode => IsQuery ? TransactionMode.Reads : TransactionMode.Outside;
+
     /// <summary>The handler of a statement. To a job, EXPLAIN and SHOW TABLES are queries that DuckDB rejects.</summary>
     public static StatementHandler For(SqlStatement statement) => statement switch
     {
@@ -71,6 +74,19 @@ internal abstract class StatementHandler
     /// <exception cref="SqlException">Its SQL is invalid.</exception>
     /// <exception cref="StorageException">It does not fit the relations that it names.</exception>
     public abstract Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct);
+}
+
+/// <summary>How a statement runs in a transaction.</summary>
+internal enum TransactionMode
+{
+    /// <summary>It takes effect at once, and must not name a table that the transaction has changed.</summary>
+    Outside,
+
+    /// <summary>It reads the transaction's changes. Whatever it creates exists at once.</summary>
+    Reads,
+
+    /// <summary>It reads them, and its commit is staged.</summary>
+    Stages,
 }
 
 /// <summary>A row in the index of statements.</summary>

@@ -47,11 +47,16 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         if (QuerySpec.IsWhole(body, out var json))
         {
             QueryTrace.Current?.SetSpec(json);
-            return await RunSpecAsync(request, client, catalog, json, [], cancellationToken);
+            return await RunSpecAsync(request, client, catalog, json, [], null, cancellationToken);
         }
 
         var input = QueryInput.Read(body);
         QueryTrace.Current?.SetSql(input.Sql, input.Parameters);
+        using var transaction = input.Transaction is { } id
+            ? await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken) : null;
+        if (transaction is not null && !IsDescribe(request) && await transaction.TryControlAsync(input.Sql, policy, cancellationToken))
+            return Responses.Ok(new JobResult([], [], 0, []));
+        transaction?.Enter();
         var dialect = new DialectTranslation(
             input, new NameResolver(catalog), new CatalogReader(catalog, queries, jobs),
             sql => DescribeAsync(catalog, input with { Sql = sql, Parameters = [] }, cancellationToken));
@@ -62,7 +67,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         try
         {
             var translated = input with { Sql = translation.Sql };
-            return await RunSqlAsync(request, client, catalog, translated, translation.Notices, cancellationToken);
+            return await RunSqlAsync(request, client, catalog, translated, translation.Notices, transaction, cancellationToken);
         }
         catch (SpecException e) when (input.Dialect == QueryInput.Postgres)
         {
@@ -83,7 +88,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
     private async Task<IActionResult> RunSqlAsync(
         HttpRequest request, DurableTaskClient client, DatasetCatalog catalog, QueryInput input, IReadOnlyList<string> notices,
-        CancellationToken ct)
+        QueryTransaction? transaction, CancellationToken ct)
     {
         var known = QuerySpec.TryClassify(input.Sql) switch
         {
@@ -93,7 +98,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         };
         if (known is not null && ResultFile.FormatOf(request) is null) return Responses.Ok(known);
         var json = await SpecAsync(catalog, known is null ? input : new QueryInput(AsQuery(known), []), ct);
-        return await RunSpecAsync(request, client, catalog, json, notices, ct);
+        return await RunSpecAsync(request, client, catalog, json, notices, transaction, ct);
     }
 
     private async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(DatasetCatalog catalog, QueryInput input, CancellationToken ct)
@@ -106,7 +111,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
     private async Task<IActionResult> RunSpecAsync(
         HttpRequest request, DurableTaskClient client, DatasetCatalog catalog, ReadOnlyMemory<byte> json, IReadOnlyList<string> notices,
-        CancellationToken cancellationToken)
+        QueryTransaction? transaction, CancellationToken cancellationToken)
     {
         var form = AnswerForm.Of(request);
         // What runs now means the dates of now, whether or not it becomes a job.
@@ -125,8 +130,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         // The admission of its job decides, and records the decision.
         if (isStatement && !IsDescribe(request)) return await SubmitAsync();
         var audited = Task.CompletedTask;
-        var readsOnlyDatasets = batch is { Score: null, Output: null, Sink: null };
-        var versions = readsOnlyDatasets ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
+        var readsOnlyCommitted = batch is { Score: null, Output: null, Sink: null } && TransactionScope.Current is null;
+        var versions = readsOnlyCommitted ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
         if (await policy.EnsureAsync(use with { OnAuditing = write => audited = write, Versions = versions }, cancellationToken))
             DataFlow.Enter(use with { IsConfidential = true });
         if (await AfterAuditAsync(TryAnswerAsync(), audited) is not { } answer) return await SubmitAsync();
@@ -151,12 +156,15 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             // Where there is no task hub, as in a command of its own, who asked starts the job.
             if (client is null)
                 return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
-            var (id, kind) = await jobs.SubmitQueryAsync(client, sent, catalog, cancellationToken);
+            var (id, kind) = await (transaction is null ? StartAsync(null)
+                : transaction.SubmitAsync(batch!, use, () => jobs.PlanAsync(sent, cancellationToken), StartAsync, cancellationToken));
             QueryTrace.Current?.JobId = id;
             responder.Remember(id);
             QueryAnswer.AddHeaders(request.HttpContext.Response, notices);
             return JobsFunctions.Accepted(request, client, id, kind);
         }
+
+        Task<(string Id, string Kind)> StartAsync(string? id) => jobs.SubmitQueryAsync(client, sent, catalog, cancellationToken, id);
     }
 
     // Neither rows nor an error, which may quote them, leave before the record is stored.

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -28,6 +29,9 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
     /// <summary>What its table names depend on.</summary>
     public SqlSession Session { get; init; } = SqlSession.None;
 
+    /// <summary>The id of its transaction, or <see cref="QueryTransaction.New"/>; null for none.</summary>
+    public string? Transaction { get; init; }
+
     /// <summary>Reads a JSON document, or the SQL itself.</summary>
     /// <exception cref="SpecException">It is neither.</exception>
     public static QueryInput Read(ReadOnlyMemory<byte> body)
@@ -45,7 +49,10 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
             TimeZone = reader.Read(Fields.TimeZone),
             ParameterTypes = reader.Has("parameterTypes") ? types : null,
             Session = Fields.Session.Read(reader) with { Database = reader.Read(Fields.Database) },
+            Transaction = reader.Read(Fields.Transaction),
         };
+        if (input.Transaction is not (null or QueryTransaction.New) && !TransactionScope.IsId(input.Transaction))
+            reader.Fault(QueryTransaction.Field, $"Must be '{QueryTransaction.New}', or the header {QueryTransaction.Header}.");
         if (input is { TimeZone: not null, Dialect: not Postgres })
             reader.Fault("timeZone", $"A time zone needs the dialect '{Postgres}'.");
         reader.End();
@@ -66,6 +73,7 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
         public static readonly SpecField<IReadOnlyList<string>> ParameterTypes = Table.Strings("parameterTypes",
             "The types of $1 and so on.", MaxParameters);
         public static readonly SpecField<string?> Database = Table.Text("database", "The name that three-part names start with.");
+        public static readonly SpecField<string?> Transaction = Table.Text(QueryTransaction.Field, "The transaction that it runs in.");
         public static readonly SqlSession.Fields Session = new(Table);
     }
 }

@@ -146,4 +146,7 @@ public sealed record QueryRequest(string Query, IReadOnlyDictionary<string, Json
 
     /// <summary>32 random hex digits. Requests with the same value share temporary tables, until DISCARD TEMP drops them.</summary>
     public string? Session { get; init; }
+
+    /// <summary><c>new</c> begins a transaction. Its later requests have the value of the header Pipeline-Transaction.</summary>
+    public string? Transaction { get; init; }
 }

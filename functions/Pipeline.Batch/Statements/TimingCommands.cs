@@ -59,6 +59,12 @@ internal sealed class TimingCommands(DatasetCatalog datasets, Lazy<TableSchedule
         List<DroppedRelation> gone = [.. statement.Cascaded ?? [], .. statement.Schema?.Members ?? []];
         if (statement.Command is { Statement: { Drops: true } or { Renames: true } } command)
             gone.Add(new DroppedRelation(command.Statement.Target, command.TableId));
+        await CleanUpAsync(gone, ct);
+    }
+
+    /// <summary>Deletes those of some tables that are gone.</summary>
+    public async Task CleanUpAsync(IEnumerable<DroppedRelation> gone, CancellationToken ct)
+    {
         foreach (var (name, tableId) in gone.Where(one => one.TableId is not null && !SchemaNames.IsTemporary(one.Name)))
         {
             CommitTracker.MarkCommitted();

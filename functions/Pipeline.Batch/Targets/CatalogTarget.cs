@@ -1,5 +1,6 @@
 using Pipeline.Jobs;
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -17,7 +18,7 @@ internal class CatalogTarget(PlannedStatement statement) : JobTarget
         await publisher.Checks.GuardAsync(plan, null, ct);
         var result = await RunAsync(publisher, run, ct);
         await publisher.Timings.ApplyAsync(statement, run, ct);
-        await publisher.Timings.CleanUpAsync(statement, ct);
+        if (!TransactionScope.IsStaging) await publisher.Timings.CleanUpAsync(statement, ct);
         return result.ToSql();
     }
 

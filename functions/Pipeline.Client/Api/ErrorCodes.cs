@@ -36,6 +36,7 @@ internal static class ErrorCodes
     public const string CheckViolation = "check-violation";
     public const string UniqueViolation = "unique-violation";
     public const string WriteConflict = "write-conflict";
+    public const string ActiveTransaction = "active-transaction";
     public const string Forbidden = "forbidden";
     public const string LimitExceeded = "limit-exceeded";
     public const string OutOfMemory = "out-of-memory";

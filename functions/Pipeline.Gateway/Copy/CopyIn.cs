@@ -30,8 +30,7 @@ internal sealed class CopyIn(QueryApi api, CopyRows rows)
             await load.ReceiveAsync(copy.Options, client, ct);
             if (rows.Count == 0) return 0;
             session.Catalog.Invalidate();
-            await load.InsertAsync(copy.Table, ct);
-            session.Transaction.CountWrite();
+            await load.InsertAsync(copy.Table, session.Transaction, ct);
             return rows.Count;
         }
         finally
@@ -74,7 +73,7 @@ internal sealed class CopyIn(QueryApi api, CopyRows rows)
         var head = isFirst ? $"CREATE TEMP TABLE {_staging} AS" : $"INSERT INTO {_staging}";
         try
         {
-            await api.WriteAsync(AppSql.Generated($"{head} {rows.TakeBatch()}"), ct);
+            await api.WriteAsync(AppSql.Housekeeping($"{head} {rows.TakeBatch()}"), ct);
         }
         catch (PgException e) when (e.State == SqlState.CompletionUnknown)
         {
@@ -83,17 +82,18 @@ internal sealed class CopyIn(QueryApi api, CopyRows rows)
         }
     }
 
-    private async Task InsertAsync(string table, CancellationToken ct)
+    private async Task InsertAsync(string table, Transaction transaction, CancellationToken ct)
     {
         if (_staging is not null && !rows.IsEmpty) await StageAsync(ct);
         var columns = string.Join(", ", rows.Columns.Select(column => SqlText.Name(column.Name)));
         var source = _staging ?? $"({rows.TakeBatch()})";
-        await api.WriteAsync(AppSql.Generated($"INSERT INTO {table} ({columns}) SELECT {rows.Conversions} FROM {source}"), ct);
+        var insert = AppSql.Generated($"INSERT INTO {table} ({columns}) SELECT {rows.Conversions} FROM {source}");
+        await transaction.WriteAsync(insert, lasts: true, ct);
     }
 
     private async Task DropStagingAsync()
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        if (_staging is not null) await api.WriteAsync(AppSql.Generated($"DROP TABLE IF EXISTS {_staging}"), timeout.Token);
+        if (_staging is not null) await api.WriteAsync(AppSql.Housekeeping($"DROP TABLE IF EXISTS {_staging}"), timeout.Token);
     }
 }

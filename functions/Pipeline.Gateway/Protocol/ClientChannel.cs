@@ -15,6 +15,10 @@ internal sealed class ClientChannel(Stream stream, MessageWriter output, Channel
     /// <summary>Sends what is buffered. Cancelling the statement must not interrupt it: the client would get half a message.</summary>
     public Task FlushAsync() => output.FlushAsync(stream, closed);
 
+    /// <summary>Whether the next message belongs to another statement, and not to the end of a round. It stays unread.</summary>
+    public async Task<bool> HasMoreStatementsAsync(CancellationToken ct) =>
+        await input.WaitToReadAsync(ct) && input.TryPeek(out var next) && next.Type is 'P' or 'B' or 'D' or 'E';
+
     /// <summary>The next message; null if the client has left.</summary>
     public async ValueTask<Message?> ReadAsync(CancellationToken ct) => await input.WaitToReadAsync(ct) ? await input.ReadAsync(ct) : null;
 }

@@ -160,6 +160,9 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
             case 'E':
                 var (portal, maxRows) = (session.Portals.Get(message.String()), message.Int32());
                 message.End();
+                // A client gets no answer before its Sync or Flush, so it sends the next message without one.
+                if (portal is CommandPortal && session.Api.HasTransactions && !IsInTransaction)
+                    session.Transaction.HasMoreStatements = await client.HasMoreStatementsAsync(running.Token);
                 await ExecuteAsync(portal, client, maxRows, running.Token);
                 break;
             case 'C':
@@ -175,8 +178,9 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         var statements = SqlTokenList.Split(message.String());
         message.End();
         if (statements.Count == 0) _out.Begin('I').End();
-        foreach (var sql in statements)
+        foreach (var (index, sql) in statements.Index())
         {
+            session.Transaction.HasMoreStatements = index < statements.Count - 1;
             running.CancelAfter(session.Settings.StatementTimeout);
             var statement = new Statement(sql, []);
             var portal = statement.CreatePortal(await statement.BindAsync([], [], session, running.Token), []);
@@ -257,12 +261,21 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         }
     }
 
-    private Task ReadyAsync(CancellationToken closed)
+    private async Task ReadyAsync(CancellationToken closed)
     {
         _isSkipping = false;
-        var status = session.Sync();
+        try
+        {
+            await session.SyncAsync();
+        }
+        catch (PgException e)
+        {
+            _out.Error(e);
+        }
+
+        SendWarnings();
         foreach (var (name, value) in session.Settings.TakeChanges()) _out.Begin('S').String(name).String(value).End();
-        return _out.Begin('Z').Byte(status).End().FlushAsync(stream, closed);
+        await _out.Begin('Z').Byte(session.Transaction.Status).End().FlushAsync(stream, closed);
     }
 
     private static bool IsOfStatement(Message message, out string name)

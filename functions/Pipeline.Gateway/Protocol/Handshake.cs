@@ -58,7 +58,7 @@ internal sealed class Handshake(Socket socket, GatewayOptions options) : IAsyncD
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(stop, _timeout.Token);
         await _out.Begin('R').Int32(CleartextPassword).End().FlushAsync(Stream, linked.Token);
         var message = await Message.ReadAsync(Stream, MaxBytes, linked.Token);
-        return message.Type == 'p' ? await QueryApi.SignInAsync(options.App, message.String(), settings, linked.Token)
+        return message.Type == 'p' ? await QueryApi.SignInAsync(options, message.String(), settings, linked.Token)
             : throw PgException.Protocol("Expected a password.");
     }
 

@@ -17,6 +17,7 @@ internal static partial class SqlState
     public const string InvalidText = "22P02";
     public const string BadCopyFormat = "22P04";
     public const string Untranslatable = "22P05";
+    public const string ActiveTransaction = "25001";
     public const string ReadOnly = "25006";
     public const string NoTransaction = "25P01";
     public const string FailedTransaction = "25P02";
@@ -86,6 +87,7 @@ internal static partial class SqlState
         ErrorCodes.CheckViolation => "23514",
         ErrorCodes.UniqueViolation => "23505",
         ErrorCodes.WriteConflict => WriteConflict,
+        ErrorCodes.ActiveTransaction => ActiveTransaction,
         ErrorCodes.Forbidden => "42501",
         ErrorCodes.LimitExceeded => LimitExceeded,
         ErrorCodes.OutOfMemory => "53200",

@@ -13,11 +13,21 @@ internal sealed record AppSql(string Text, string Dialect)
 {
     /// <summary>A statement that the endpoint has written itself.</summary>
     public static AppSql Generated(string text) => new(text, "duckdb");
+
+    /// <summary>Whether it is the endpoint's own housekeeping, which no transaction undoes.</summary>
+    public bool IsOutsideTransaction { get; init; }
+
+    /// <summary>Such a statement.</summary>
+    public static AppSql Housekeeping(string text) => Generated(text) with { IsOutsideTransaction = true };
 }
 
 /// <summary>The app's query API, called with one client's key. Its errors become <see cref="PgException"/>.</summary>
 internal sealed class QueryApi : IDisposable
 {
+    /// <summary>In place of <see cref="Transaction"/>: the app begins one if it stages the next statement.</summary>
+    public const string NewTransaction = "new";
+
+    private const string TransactionHeader = "Pipeline-Transaction";
     private const int MaxAttempts = 5;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(5);
@@ -43,18 +53,28 @@ internal sealed class QueryApi : IDisposable
     /// <summary>Whether the session may own temporary tables. Until then, the app need not look for any.</summary>
     public bool HasTemporaryTables { get; set; }
 
+    /// <summary>Whether transactions are wanted, and the app has them.</summary>
+    public bool HasTransactions { get; private set; }
+
+    /// <summary>The app's transaction, in which all statements run; null for none.</summary>
+    public string? Transaction { get; set; }
+
+    /// <summary>Whether the app has accepted the latest write as one that is staged.</summary>
+    public bool WasStaged { get; private set; }
+
     /// <summary>The warnings of queries and jobs that the client has not been sent yet.</summary>
     public Queue<string> Warnings { get; } = [];
 
     /// <summary>Checks that a key may run queries.</summary>
-    public static async Task<QueryApi> SignInAsync(Uri app, string key, SessionSettings settings, CancellationToken ct)
+    public static async Task<QueryApi> SignInAsync(GatewayOptions options, string key, SessionSettings settings, CancellationToken ct)
     {
         if (key.Length == 0 || key.AsSpan().ContainsAnyExceptInRange('!', '~'))
             throw new PgException(SqlState.InvalidPassword, "The password must be a key of the app: see 'pipeline users add'.");
-        var api = new QueryApi(app, key, settings);
+        var api = new QueryApi(options.App, key, settings);
         try
         {
-            await api.ProbeAsync(ct);
+            api.HasTransactions = options.HasTransactions && await api.ProbeTransactionsAsync(ct);
+            if (!api.HasTransactions) await api.ProbeAsync(ct);
             if (api.KnowsSessions) settings.User = await api.ReadUserAsync(ct);
             return api;
         }
@@ -65,9 +85,13 @@ internal sealed class QueryApi : IDisposable
         }
     }
 
-    public async Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken ct) =>
-        await ReadAsync<List<CatalogTable>>(
-            SendAsync(HasTemporaryTables ? $"api/catalog?session={_sessionId}" : "api/catalog", null, ct), ct);
+    public async Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken ct)
+    {
+        var query = new List<string>();
+        if (HasTemporaryTables) query.Add($"session={_sessionId}");
+        if (Transaction is not null) query.Add($"transaction={Transaction}");
+        return await ReadAsync<List<CatalogTable>>(SendAsync($"api/catalog?{string.Join('&', query)}".TrimEnd('?'), null, ct), ct);
+    }
 
     public async Task<IReadOnlyList<CatalogSchema>> ListSchemasAsync(CancellationToken ct) =>
         KnowsSessions ? await ReadAsync<List<CatalogSchema>>(SendAsync("api/catalog/schemas", null, ct), ct) : [new("public", null)];
@@ -113,7 +137,35 @@ internal sealed class QueryApi : IDisposable
         }
     }
 
+    /// <summary>Runs COMMIT, ROLLBACK, SAVEPOINT or ROLLBACK TO. A client's cancel request does not interrupt it.</summary>
+    public async Task ControlAsync(string transaction, string sql)
+    {
+        using var timeout = new CancellationTokenSource(s_timeout);
+        try
+        {
+            await ReadAsync<JobResult>(SendAsync("api/query", new Body(sql) { Transaction = transaction }, timeout.Token), timeout.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new PgException(SqlState.Unavailable, $"The app has not answered the {sql} in time.");
+        }
+    }
+
     public void Dispose() => _client.Dispose();
+
+    private async Task<bool> ProbeTransactionsAsync(CancellationToken ct)
+    {
+        try
+        {
+            await ReadAsync<JobResult>(SendAsync("api/query?describe=1", new Body("SELECT 1") { Transaction = NewTransaction }, ct), ct);
+            return true;
+        }
+        catch (PgException e) when (e.State == SqlState.Invalid)
+        {
+            Warnings.Enqueue("The app is too old for transactions, so each statement commits by itself. Upgrade it.");
+            return false;
+        }
+    }
 
     private async Task ProbeAsync(CancellationToken ct)
     {
@@ -143,6 +195,7 @@ internal sealed class QueryApi : IDisposable
             SearchPath = _settings.SearchPath,
             Database = _settings.Database,
             Session = HasTemporaryTables ? _sessionId : null,
+            Transaction = sql.IsOutsideTransaction ? null : Transaction,
         };
     }
 
@@ -154,17 +207,23 @@ internal sealed class QueryApi : IDisposable
         // Without the answer, the job could not be cancelled.
         using var timeout = new CancellationTokenSource(s_timeout);
         string? id = null;
+        WasStaged = false;
         try
         {
-            id = (await ReadAsync<JobAccepted>(SendAsync("api/query", BodyOf(sql), timeout.Token), timeout.Token)).Id;
+            var response = await SendAsync("api/query", BodyOf(sql), timeout.Token);
+            if (response.Headers.TryGetValues(TransactionHeader, out var values)) (Transaction, WasStaged) = (values.First(), true);
+            id = (await ReadAsync<JobAccepted>(Task.FromResult(response), timeout.Token)).Id;
             await CompleteAsync(id, ct);
-            var result = await TryReadSummaryAsync(id) ?? throw new PgException(SqlState.CompletionUnknown,
-                $"The statement has committed as job {id}, but its row count cannot be read. Do not run it again.");
+            var result = await TryReadSummaryAsync(id) ?? throw (WasStaged
+                ? new PgException(SqlState.Unavailable, $"The row count of job {id} cannot be read. Run the transaction again.")
+                : new PgException(SqlState.CompletionUnknown,
+                    $"The statement has committed as job {id}, but its row count cannot be read. Do not run it again."));
             return result.Columns.Zip(result.Rows.Take(1).SelectMany(row => row.EnumerateArray()))
                 .Where(cell => cell.Second.ValueKind == JsonValueKind.Number && cell.Second.TryGetInt64(out _))
                 .ToDictionary(cell => cell.First.Name, cell => cell.Second.GetInt64());
         }
-        catch (Exception e) when (e is OperationCanceledException or PgException { State: SqlState.Unavailable or SqlState.Canceled })
+        catch (Exception e)
+            when (!WasStaged && e is OperationCanceledException or PgException { State: SqlState.Unavailable or SqlState.Canceled })
         {
             throw new PgException(SqlState.CompletionUnknown, $"{(e is PgException ? e.Message : "The statement was cancelled.")} "
                 + $"It may have committed: check {(id is null ? "" : $"job {id} and ")}the table's history.");
@@ -255,5 +314,7 @@ internal sealed class QueryApi : IDisposable
         public string? Database { get; init; }
 
         public string? Session { get; init; }
+
+        public string? Transaction { get; init; }
     }
 }

@@ -3,7 +3,7 @@ using Pipeline.Sql;
 namespace Pipeline.Gateway;
 
 /// <summary>The state of a client, and where each of its statements goes.</summary>
-internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDisposable
+internal sealed class Session(QueryApi api, SessionSettings settings, Action<string> warn) : IAsyncDisposable
 {
     private static readonly TimeSpan s_cleanupTimeout = TimeSpan.FromSeconds(30);
 
@@ -13,7 +13,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
 
     public CatalogEngine Catalog => field ??= new(api, settings, Portals);
 
-    public Transaction Transaction { get; } = new(settings);
+    public Transaction Transaction { get; } = new(api, settings);
 
     public NamedObjects<Statement> Statements { get; } =
         new("prepared statement", 10_000, SqlState.UnknownStatement, SqlState.DuplicateStatement);
@@ -64,8 +64,8 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
         var text = await ForAppAsync(sql, ct);
         Catalog.Invalidate();
         api.HasTemporaryTables |= StatementKinds.CreatesTemporary(sql) || settings.SearchPath.Contains("pg_temp");
-        var counts = await api.WriteAsync(text, ct);
-        if (sql.Word(0) is not ("ANALYZE" or "ANALYSE")) Transaction.CountWrite();
+        var lasts = sql.Word(0) is not ("ANALYZE" or "ANALYSE") && !(api.HasTransactions && StatementKinds.HasTemporaryKeyword(sql));
+        var counts = await Transaction.WriteAsync(text, lasts, ct);
         return StatementKinds.TagOf(sql, counts, settings.IsPostgres);
     }
 
@@ -82,7 +82,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
         Catalog.Invalidate();
         try
         {
-            await api.WriteAsync(AppSql.Generated("DISCARD TEMP"), ct);
+            await api.WriteAsync(AppSql.Housekeeping("DISCARD TEMP"), ct);
         }
         catch (PgException e) when (e.State == SqlState.OfCode(ErrorCodes.Forbidden))
         {
@@ -94,18 +94,26 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
 
     public void ClosePortals(bool keepsHeld) => Portals.RemoveAll(portal => !keepsHeld || portal is not QueryPortal { IsHeld: true });
 
-    /// <summary>Ends a round of messages, and returns the transaction status.</summary>
-    public char Sync()
+    /// <summary>Ends a round of messages.</summary>
+    /// <exception cref="PgException">The commit of its statements has failed.</exception>
+    public Task SyncAsync()
     {
-        if (Transaction.Status != 'I') return Transaction.Status;
-        Transaction.Commit();
+        if (Transaction.Status == 'I') BeforeTransactionEnds();
+        return Transaction.SyncAsync();
+    }
+
+    public void BeforeTransactionEnds()
+    {
         ClosePortals(keepsHeld: true);
-        return 'I';
+        if (Transaction.Staged > 0) Catalog.Invalidate();
     }
 
     public async ValueTask DisposeAsync()
     {
         Portals.Clear();
+        if (Transaction.Staged > 0)
+            warn($"A SQL connection of '{settings.User}' has closed without COMMIT. Statements rolled back: {Transaction.Staged}.");
+        await Transaction.DiscardStagedAsync();
         // If this fails, the tables expire in the app.
         using var timeout = new CancellationTokenSource(s_cleanupTimeout);
         await DropTemporaryTablesAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -12,7 +12,7 @@ internal static class SessionCommands
     public static async Task<string> RunAsync(SqlTokenList sql, Session session, CancellationToken ct)
     {
         var (verb, transaction) = (sql.Word(0), session.Transaction);
-        if (verb is "COMMIT" or "END" or "ROLLBACK" or "ABORT") return End(sql, session);
+        if (verb is "COMMIT" or "END" or "ROLLBACK" or "ABORT") return await EndAsync(sql, session);
         transaction.EnsureUsable();
         var name = sql.Name(sql.Count - 1);
         switch (verb)
@@ -22,7 +22,7 @@ internal static class SessionCommands
                 transaction.Begin();
                 return verb == "START" ? "START TRANSACTION" : verb;
             case "SAVEPOINT":
-                transaction.Save(name);
+                await transaction.SaveAsync(name);
                 break;
             case "RELEASE":
                 transaction.Release(name);
@@ -72,25 +72,27 @@ internal static class SessionCommands
         return verb;
     }
 
-    private static string End(SqlTokenList sql, Session session)
+    private static async Task<string> EndAsync(SqlTokenList sql, Session session)
     {
         var transaction = session.Transaction;
-        if (sql.Word(1) == "PREPARED" || sql.Has("AND", "CHAIN")) throw PgException.Unsupported("Each statement commits by itself.");
+        if (sql.Word(1) == "PREPARED" || sql.Has("AND", "CHAIN"))
+            throw PgException.Unsupported("Prepared and chained transactions are not supported. Write COMMIT or ROLLBACK, and then BEGIN.");
         if (sql.Word(0) is "COMMIT" or "END" && transaction.Status != 'E')
         {
-            transaction.Commit();
-            session.ClosePortals(keepsHeld: true);
+            session.BeforeTransactionEnds();
+            await transaction.CommitAsync();
             return "COMMIT";
         }
 
         if (sql.Has("TO"))
         {
-            transaction.RollbackTo(sql.Name(sql.Count - 1));
+            if (transaction.Staged > 0) session.Catalog.Invalidate();
+            await transaction.RollbackToAsync(sql.Name(sql.Count - 1));
             return "ROLLBACK";
         }
 
-        session.ClosePortals(keepsHeld: true);
-        transaction.Rollback();
+        session.BeforeTransactionEnds();
+        await transaction.RollbackAsync();
         return "ROLLBACK";
     }
 

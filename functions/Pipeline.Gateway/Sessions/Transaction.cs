@@ -1,23 +1,30 @@
 namespace Pipeline.Gateway;
 
 /// <summary>
-/// The transaction that a client believes it is in. Each statement commits by itself, so this only counts what a rollback would have to
-/// undo. As in PostgreSQL, no statement runs between an error and the end of the transaction.
+/// A client's transaction: from BEGIN to its end, or the statements up to one Sync. The app stages what it can, and this counts the others,
+/// which a rollback cannot undo. As in PostgreSQL, no statement runs between an error and the end of the transaction.
 /// </summary>
-internal sealed class Transaction(SessionSettings settings)
+internal sealed class Transaction(QueryApi api, SessionSettings settings)
 {
     private const int MaxSavepoints = 10_000;
 
-    private readonly List<(string Name, int Writes, SessionSettings.Snapshot Settings)> _savepoints = [];
+    private readonly List<Savepoint> _savepoints = [];
     private SessionSettings.Snapshot? _settingsAtStart;
     private PgException? _firstError;
-    private int _writes;
+    private bool _hasFailedWithoutBegin;
+    private int _committed;
 
-    /// <summary>I outside a transaction, T in one, E in a failed one.</summary>
+    /// <summary>I outside a transaction block, T in one, E in a failed one.</summary>
     public char Status { get; private set; } = 'I';
 
     /// <summary>Null for the session's default.</summary>
     public bool? IsReadOnly { get; set; }
+
+    /// <summary>Whether another statement follows before the next Sync. If not, a first write needs no staging.</summary>
+    public bool HasMoreStatements { get; set; }
+
+    /// <summary>The number of statements that wait for the commit.</summary>
+    public int Staged { get; private set; }
 
     public void EnsureUsable()
     {
@@ -32,70 +39,175 @@ internal sealed class Transaction(SessionSettings settings)
         Status = 'T';
     }
 
-    public void CountWrite() => _writes++;
+    /// <summary>Runs a statement that changes data, and returns the numbers of its result by column.</summary>
+    /// <param name="sql">The statement.</param>
+    /// <param name="lasts">Whether it has an effect that others see.</param>
+    /// <param name="ct">Cancels it.</param>
+    public async Task<IReadOnlyDictionary<string, long>> WriteAsync(AppSql sql, bool lasts, CancellationToken ct)
+    {
+        IReadOnlyDictionary<string, long> counts;
+        try
+        {
+            counts = await WriteOnceAsync(sql, ct);
+        }
+        catch (PgException e) when (e.State == SqlState.ActiveTransaction)
+        {
+            var staged = Staged;
+            await CommitStagedAsync();
+            _committed += Math.Max(staged, 1);
+            api.Warnings.Enqueue("The transaction's earlier changes have committed: this statement cannot be staged, and needs them.");
+            counts = await WriteOnceAsync(sql, ct);
+        }
 
-    /// <summary>Notes an error. Returns a warning if PostgreSQL would now undo statements.</summary>
+        if (api.WasStaged) Staged++;
+        else if (lasts) _committed++;
+        if (!api.WasStaged && lasts && api.HasTransactions && Status == 'T')
+            api.Warnings.Enqueue("This statement cannot be staged. It has committed, and a ROLLBACK will not undo it.");
+        return counts;
+    }
+
+    /// <summary>Notes an error. Returns a warning if PostgreSQL would now undo statements that have committed.</summary>
     public string? Fail(PgException error)
     {
-        var warning = _writes == 0 ? null : $"{Committed(_writes)} before this error.";
-        if (error.State == SqlState.CompletionUnknown) _writes++;
+        var warning = _committed == 0 ? null : $"{Committed(_committed)} before this error.";
+        if (error.State == SqlState.CompletionUnknown) _committed++;
+        _hasFailedWithoutBegin = Status == 'I';
         if (Status != 'T') return warning;
         Status = 'E';
         _firstError = error;
         return warning;
     }
 
-    public void Commit()
+    /// <summary>Ends the statements of one round of messages, unless a BEGIN has come.</summary>
+    /// <inheritdoc cref="CommitAsync" path="/exception"/>
+    public async Task SyncAsync()
     {
-        (Status, IsReadOnly, _writes) = ('I', null, 0);
+        HasMoreStatements = false;
+        if (Status != 'I') return;
+        if (_hasFailedWithoutBegin) await DiscardStagedAsync();
+        await CommitAsync();
+    }
+
+    /// <exception cref="PgException">The commit has failed. The transaction ends anyway.</exception>
+    public async Task CommitAsync()
+    {
+        try
+        {
+            await CommitStagedAsync();
+        }
+        catch (PgException e) when (_committed > 0 && e.State == SqlState.WriteConflict)
+        {
+            throw new PgException(SqlState.NotSupported, $"{e.Message}\n{Committed(_committed)} already, as they could not be staged.");
+        }
+        finally
+        {
+            End();
+        }
+    }
+
+    /// <exception cref="PgException">Statements have committed. The transaction ends anyway.</exception>
+    public async Task RollbackAsync()
+    {
+        var error = _committed > 0 ? CannotUndo(_committed) : null;
+        await DiscardStagedAsync();
+        settings.State = _settingsAtStart ?? settings.State;
+        End();
+        if (error is not null) throw error;
+    }
+
+    /// <summary>Drops the staged changes. If the app does not answer, they expire there.</summary>
+    public async Task DiscardStagedAsync()
+    {
+        if (TakeStaged() is { } id) await api.ControlAsync(id, "ROLLBACK").ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public async Task SaveAsync(string name)
+    {
+        if (Status == 'I') throw new PgException(SqlState.NoTransaction, "SAVEPOINT needs a transaction. Start one with BEGIN.");
+        if (_savepoints.Count == MaxSavepoints) throw new PgException(SqlState.LimitExceeded, "There are too many savepoints.");
+        if (api.Transaction is { } id) await api.ControlAsync(id, $"SAVEPOINT s{_savepoints.Count}");
+        _savepoints.Add(new Savepoint(name, _committed, Staged, api.Transaction, settings.State));
+    }
+
+    public void Release(string name) => Truncate(IndexOf(name));
+
+    public async Task RollbackToAsync(string name)
+    {
+        Truncate(IndexOf(name) + 1);
+        var savepoint = _savepoints[^1];
+        if (_committed > savepoint.Committed) throw CannotUndo(_committed - savepoint.Committed);
+        if (savepoint.Transaction is { } id) await api.ControlAsync(id, $"ROLLBACK TO s{_savepoints.Count - 1}");
+        else await DiscardStagedAsync();
+        Staged = savepoint.Staged;
+        settings.State = savepoint.Settings;
+        _firstError = null;
+        Status = 'T';
+    }
+
+    private async Task<IReadOnlyDictionary<string, long>> WriteOnceAsync(AppSql sql, CancellationToken ct)
+    {
+        if (api.HasTransactions && (Status != 'I' || HasMoreStatements)) api.Transaction ??= QueryApi.NewTransaction;
+        try
+        {
+            return await api.WriteAsync(sql, ct);
+        }
+        finally
+        {
+            if (api.Transaction == QueryApi.NewTransaction) api.Transaction = null;
+        }
+    }
+
+    private async Task CommitStagedAsync()
+    {
+        if (TakeStaged() is not { } id) return;
+        try
+        {
+            await api.ControlAsync(id, "COMMIT");
+        }
+        catch (PgException e)
+        {
+            // The changes that its savepoints would go back to are gone.
+            _savepoints.Clear();
+            await api.ControlAsync(id, "ROLLBACK").ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (e.State is not (SqlState.Unavailable or SqlState.Internal)) throw;
+            throw new PgException(SqlState.CompletionUnknown, $"{e.Message} The transaction may have committed: check a table's history.");
+        }
+    }
+
+    private string? TakeStaged()
+    {
+        var id = api.Transaction;
+        (api.Transaction, Staged) = (null, 0);
+        return id;
+    }
+
+    private void End()
+    {
+        (Status, IsReadOnly, _committed, _hasFailedWithoutBegin) = ('I', null, 0, false);
         _savepoints.Clear();
         _settingsAtStart = null;
         _firstError = null;
         settings.EndTransaction();
     }
 
-    /// <exception cref="PgException">There are writes. The transaction ends anyway.</exception>
-    public void Rollback()
-    {
-        var error = _writes > 0 ? CannotUndo(_writes) : null;
-        settings.State = _settingsAtStart ?? settings.State;
-        Commit();
-        if (error is not null) throw error;
-    }
-
-    public void Save(string name)
-    {
-        if (Status == 'I') throw new PgException(SqlState.NoTransaction, "SAVEPOINT needs a transaction. Start one with BEGIN.");
-        if (_savepoints.Count == MaxSavepoints) throw new PgException(SqlState.LimitExceeded, "There are too many savepoints.");
-        _savepoints.Add((name, _writes, settings.State));
-    }
-
-    public void Release(string name) => Truncate(IndexOf(name));
-
-    public void RollbackTo(string name)
-    {
-        Truncate(IndexOf(name) + 1);
-        if (_writes > _savepoints[^1].Writes) throw CannotUndo(_writes - _savepoints[^1].Writes);
-        settings.State = _savepoints[^1].Settings;
-        _firstError = null;
-        Status = 'T';
-    }
-
     // A driver rolls back after an error, and then reports only what the rollback raised.
-    private PgException CannotUndo(int writes)
+    private PgException CannotUndo(int statements)
     {
-        var message = $"ROLLBACK cannot undo changes: {Committed(writes)} already. "
-            + "Each statement commits by itself. To go back, use 'pipeline datasets restore'.";
+        var reason = api.HasTransactions ? "Only changes to rows and DROP TABLE are staged" : "Each statement commits by itself";
+        var message = $"ROLLBACK cannot undo changes: {Committed(statements)} already. "
+            + $"{reason}. To go back, use 'pipeline datasets restore'.";
         if (_firstError is null) return PgException.Unsupported(message);
         // On a write conflict, a client would run the committed statements again.
         var state = _firstError.State == SqlState.WriteConflict ? SqlState.NotSupported : _firstError.State;
         return new PgException(state, $"{_firstError.Message}\n{message}");
     }
 
-    private static string Committed(int writes) => writes == 1 ? "1 statement has committed" : $"{writes} statements have committed";
+    private static string Committed(int count) => count == 1 ? "1 statement has committed" : $"{count} statements have committed";
 
     private void Truncate(int count) => _savepoints.RemoveRange(count, _savepoints.Count - count);
 
     private int IndexOf(string name) => _savepoints.FindLastIndex(savepoint => savepoint.Name == name) is >= 0 and var index ? index
         : throw new PgException(SqlState.UnknownSavepoint, $"There is no savepoint \"{name}\".");
+
+    private sealed record Savepoint(string Name, int Committed, int Staged, string? Transaction, SessionSettings.Snapshot Settings);
 }

@@ -17,6 +17,8 @@ internal static class StatementKinds
     public static bool CreatesTemporary(SqlTokenList sql) => sql.Word(0) == "CREATE"
         && Enumerable.Range(1, 2 * HeadLength).Any(i => sql.Name(i) is "temp" or "temporary" or "pg_temp");
 
+    public static bool HasTemporaryKeyword(SqlTokenList sql) => sql.Word(0) == "CREATE" && sql.Word(1) is "TEMP" or "TEMPORARY";
+
     /// <summary>Whether its expressions are evaluated later, in other sessions.</summary>
     public static bool StoresExpressions(SqlTokenList sql) =>
         sql.Word(0) is "CREATE" or "ALTER" && (ObjectOf(sql) != "TABLE" || !IsCreateAs(sql));

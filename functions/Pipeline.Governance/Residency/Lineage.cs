@@ -13,7 +13,7 @@ internal sealed class Lineage(IObjectStore store, IEnumerable<IDataUses> rooms)
 
     public async Task<DerivationGraph> ReadAsync(CancellationToken cancellationToken)
     {
-        using var log = new DeltaLog(store, TimeProvider.System);
+        using var log = new DeltaLog(store, TimeProvider.System) { IgnoresTransactions = true };
         var graph = new DerivationGraph(new DatasetGraph(await new RelationCatalog(store, log).ListAsync("", cancellationToken)));
         foreach (var room in rooms)
         {

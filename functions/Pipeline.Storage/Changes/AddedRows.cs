@@ -26,6 +26,13 @@ internal static class AddedRows
     public static DeltaAdd Like(DeltaAdd copy, DeltaAdd original) =>
         SourceOf(original) is { } id ? Tagged(copy, RewriteOf, id) : IsRestatement(original) ? AsRestatement(copy) : copy;
 
+    /// <summary>Gives a file the mark of its source, if that is among some files that readers never see, by their ids.</summary>
+    public static DeltaAdd SkipIntermediate(DeltaAdd file, IReadOnlyDictionary<string, DeltaAdd> unseen)
+    {
+        if (SourceOf(file) is not { } id || !unseen.TryGetValue(id, out var source)) return file;
+        return Like(file with { Tags = file.Tags!.Where(tag => tag.Key != RewriteOf).ToDictionary() }, source);
+    }
+
     /// <summary>
     /// The data files with those rows. A compaction adds none: the files that it has merged are read instead, while they are retained.
     /// </summary>
@@ -89,8 +96,8 @@ internal static class AddedRows
 
     private static bool IsRestatement(DeltaAdd file) => file.Tags?.ContainsKey(Restates) == true;
 
-    // A hash, because a path may contain a value that is erased later.
-    private static string IdOf(string path) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 12));
+    /// <summary>Identifies a file in a mark. It is a hash, because a path may contain a value that is erased later.</summary>
+    public static string IdOf(string path) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 12));
 
     private static DeltaAdd Tagged(DeltaAdd file, string tag, string value) =>
         file with { Tags = new Dictionary<string, string?>(file.Tags ?? new Dictionary<string, string?>()) { [tag] = value } };

@@ -60,7 +60,7 @@ internal sealed class RenamedLog(IObjectStore store, DeltaLog log, DeltaSnapshot
         var first = table.Removed.Values.Any(file => file.DeletionVector is not null) ? table.Version
             : await log.FirstVersionAsync(table.Dataset, ct);
         if (await FindHidingAsync(0, ct) is { } claim)
-            await ReplaceAsync(claim, first == 0 ? await CommitAsync(0, ct) : DeltaLog.Erased(new DeltaCommitInfo()), ct);
+            await ReplaceAsync(claim, first == 0 ? await CommitAsync(0, ct) : ErasedCommits.ActionsOf(new DeltaCommitInfo()), ct);
         if (first > 0) await WriteCheckpointAsync(await log.ReadAsync(table, new DatasetVersion(table.Dataset, first), ct), ct);
         if (table.Version > first && await DeltaLogListing.HintAsync(store, table.Dataset, ct) is not null)
             await WriteCheckpointAsync(table, ct);

@@ -23,6 +23,15 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <summary>Evicts a table from the instance's other caches; see <see cref="Purge"/>.</summary>
     public Action<string>? OnPurge { get; set; }
 
+    /// <summary>Whether it reads logs as they are stored, without staged commits and without completing a transaction.</summary>
+    public bool IgnoresTransactions { get; init; }
+
+    public TransactionStore Transactions { get; } = new(store, time);
+
+    public TableLocks Locks => new(store, this, Transactions);
+
+    private StagedLog Staged => LazyInitializer.EnsureInitialized(ref field, () => new StagedLog(store, this, Transactions));
+
     /// <summary>The latest version of a table; null where a dataset has no log, or is being deleted.</summary>
     /// <exception cref="DeltaException">The table cannot be read.</exception>
     public async Task<DeltaSnapshot?> FindAsync(string dataset, CancellationToken ct) => await FindLastAsync(dataset, ct) is { IsDeleted: false } table ? table : null;
@@ -46,6 +55,18 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <summary>The latest version as of a probe, or a later one. Without a probe, the log is read from its last checkpoint.</summary>
     public async Task<DeltaSnapshot?> ReadLastAsync(string dataset, LogProbe? probe, CancellationToken ct)
     {
+        var table = await ReadHeadAsync(dataset, probe, ct);
+        if (table is null || IgnoresTransactions) return table;
+        if (TableLocks.IsLock(table)) table = await Locks.ResolveAsync(table, ct);
+        return table is null || TransactionScope.Current is null ? table : await Staged.ApplyAsync(table, ct);
+    }
+
+    /// <summary>The last version that is stored in a log, even if it is a lock.</summary>
+    public async Task<DeltaSnapshot?> FindHeadAsync(string dataset, CancellationToken ct) =>
+        await ReadHeadAsync(dataset, await ProbeAsync(dataset, ct), ct);
+
+    private async Task<DeltaSnapshot?> ReadHeadAsync(string dataset, LogProbe? probe, CancellationToken ct)
+    {
         if (probe is { Next: null })
         {
             if (IGuardedStore.Of(store) is { } guard)
@@ -68,9 +89,10 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <summary>Whether a dataset is still the table that was seen, and not deleted since, or made again under its name.</summary>
     public async Task<bool> HasAsync(DeltaSnapshot seen, CancellationToken ct)
     {
+        if (seen.IsStaged) return true; // The transaction's COMMIT checks that.
         var probe = await ProbeAsync(seen.Dataset, ct);
         if (probe?.Snapshot.Version != seen.Version && await FindCommitAsync(seen.Dataset, seen.Version, ct) is null) return false;
-        return (await ReadLastAsync(seen.Dataset, probe, ct))?.Metadata.Id == seen.Metadata.Id;
+        return (await ReadHeadAsync(seen.Dataset, probe, ct))?.Metadata.Id == seen.Metadata.Id;
     }
 
     /// <summary>A table as it was.</summary>
@@ -80,6 +102,8 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <exception cref="DeltaException">There is no such version, or no longer.</exception>
     public async Task<DeltaSnapshot> ReadAsync(DeltaSnapshot latest, DatasetVersion wanted, CancellationToken ct)
     {
+        // Time travel finds only committed versions.
+        if (latest.IsStaged) latest = await FindHeadAsync(latest.Dataset, ct) ?? throw TransactionStore.Conflict(latest.Dataset);
         var log = await ListAsync(latest.Dataset, ct);
         var first = await FirstVersionAsync(log, ct);
         var number = wanted.Number ?? await VersionAtAsync(latest, first, wanted.AsOf!.Value, ct);
@@ -122,6 +146,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <summary>The actions of one commit; null if it is no longer retained.</summary>
     public async Task<List<DeltaAction>?> ReadCommitAsync(string dataset, long version, CancellationToken ct)
     {
+        if (TransactionScope.Current is not null && await Staged.ReadCommitAsync(dataset, version, ct) is { } staged) return staged;
         var (path, actions) = (DeltaPath.Commit(dataset, version), new List<DeltaAction>());
         if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
         ReadLines(dataset, path, lines, actions.Add);
@@ -221,9 +246,21 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
         string? id = null)
     {
-        var version = (before?.Version ?? -1) + 1;
         var user = await AccessContext.FindUserAsync(ct);
         var info = InfoOf(before, operation, id) with { UserName = user?.Name };
+        if (before is not null && TransactionScope.IsStaging)
+            return await Staged.TryStageAsync(before, [new DeltaAction { CommitInfo = info }, .. actions], ct);
+        if (before is { IsStaged: true }) throw TransactionStore.Conflict(dataset);
+        if (before is null || !TableLocks.IsLock(before)) return await TryWriteAsync(dataset, before, info, actions, ct);
+        await Locks.WaitAsync(dataset, ct);
+        return null;
+    }
+
+    /// <summary>The same without regard to transactions and their locks.</summary>
+    public async Task<DeltaSnapshot?> TryWriteAsync(
+        string dataset, DeltaSnapshot? before, DeltaCommitInfo info, IReadOnlyList<DeltaAction> actions, CancellationToken ct)
+    {
+        var version = (before?.Version ?? -1) + 1;
         var now = DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value);
         IReadOnlyList<DeltaAction> commit = [new DeltaAction { CommitInfo = info }, .. actions];
         var lines = DeltaAction.Write(commit);
@@ -257,34 +294,6 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         EngineInfo = "Pipeline",
         TxnId = id ?? Guid.NewGuid().ToString(),
     };
-
-    /// <summary>The actions that stand for a commit whose content is gone.</summary>
-    public static IReadOnlyList<DeltaAction> Erased(DeltaCommitInfo info)
-    {
-        IReadOnlyList<string> feature = [DeltaProtocol.Erased];
-        var protocol = new DeltaProtocol { MinReaderVersion = 3, MinWriterVersion = 7, ReaderFeatures = feature, WriterFeatures = feature };
-        return [new DeltaAction { CommitInfo = info }, new DeltaAction { Protocol = protocol }];
-    }
-
-    /// <summary>Takes all out of a commit but when it was made and by what: a checkpoint must have the rest.</summary>
-    public async Task EraseAsync(string dataset, ObjectInfo commit, CancellationToken ct)
-    {
-        if (await store.TryReadAllAsync(DatasetFolders.Container, commit.Path, ct) is not { } lines) return;
-        var actions = new List<DeltaAction>();
-        ReadLines(dataset, commit.Path, lines, actions.Add);
-        if (actions.Exists(a => a.IsErased)) return;
-        var (known, at) = (actions.Select(a => a.CommitInfo).FirstOrDefault(i => i is not null), TimeOf(actions));
-        var info = new DeltaCommitInfo { Timestamp = at?.ToUnixTimeMilliseconds(), Operation = known?.Operation, EngineInfo = known?.EngineInfo, TxnId = known?.TxnId };
-        var left = DeltaAction.Write(Erased(info));
-        try
-        {
-            await store.WriteAsync(DatasetFolders.Container, commit.Path, new MemoryStream(left), WriteCondition.IfMatch(commit.ETag), ct);
-        }
-        catch (ConditionFailedException)
-        {
-            // The table was deleted, and this is the commit of another one. Or somebody else has just erased it.
-        }
-    }
 
     /// <summary>Forgets a table, so that the next look reads all of its log.</summary>
     public void Forget(string dataset) => _cache.Remove(dataset);
@@ -323,7 +332,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         }
     }
 
-    private static DateTimeOffset? TimeOf(IEnumerable<DeltaAction> actions) =>
+    public static DateTimeOffset? TimeOf(IEnumerable<DeltaAction> actions) =>
         actions.Select(a => a.CommitInfo?.Timestamp).FirstOrDefault(t => t is not null) is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
 
     private async Task<DeltaSnapshot?> LoadAsync(string dataset, long upTo, CancellationToken ct)

@@ -44,6 +44,9 @@ internal sealed class DeltaSnapshot
     /// <summary>How many bytes of commits came after it.</summary>
     public long LogBytes { get; init; }
 
+    /// <summary>Whether only a transaction sees this version.</summary>
+    public bool IsStaged { get; init; }
+
     public DeltaProtocol Protocol { get; }
 
     public DeltaMetadata Metadata { get; }

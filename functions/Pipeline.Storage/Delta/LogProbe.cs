@@ -6,6 +6,6 @@ namespace Pipeline.Storage;
 /// <param name="Next">The commit after it; null if it is the latest.</param>
 internal sealed record LogProbe(DeltaSnapshot Snapshot, string ETag, ObjectInfo? Next)
 {
-    /// <summary>Identifies the latest version; null if that is not the cached one.</summary>
-    public string? Version => Next is null ? $"{Snapshot.Version}/{ETag}" : null;
+    /// <summary>Identifies the latest version; null if that is not the cached one, or may not be.</summary>
+    public string? Version => Next is null && !TableLocks.IsLock(Snapshot) ? $"{Snapshot.Version}/{ETag}" : null;
 }

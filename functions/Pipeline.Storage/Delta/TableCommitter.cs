@@ -36,13 +36,16 @@ public sealed class TableCommitter(
     }
 
     /// <summary>How long a writer may take from its look at the log to its commit; tests of deletions do not wait.</summary>
-    internal TimeSpan SettlesFor { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan SettlesFor { get; init; } = TableDeletion.DefaultSettlesFor;
 
     /// <summary>Knows which columns it pseudonymises.</summary>
     internal DatasetPseudonyms Pseudonyms => _pseudonyms;
 
     /// <summary>Merges small batches by key.</summary>
     internal TableUpsert Upserts => field ??= new TableUpsert(store, catalog, this);
+
+    /// <summary>Makes the commits of several statements at once.</summary>
+    internal Transactions Transactions => field ??= new Transactions(catalog, listing, time) { SettlesFor = SettlesFor };
 
     /// <summary>Writes converted copies of data files.</summary>
     internal FileRewriter Rewriter => field ??= new FileRewriter(store, catalog.Footers);
@@ -117,6 +120,7 @@ public sealed class TableCommitter(
     /// <returns>The paths of those that can be deleted.</returns>
     internal async Task<IReadOnlyList<string>> DiscardAsync(string dataset, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
     {
+        if (TransactionScope.IsStaging) return []; // A vacuum deletes them.
         var unknown = files.Select(file => Describe(dataset, file)).ToList();
         if (unknown.Count > 0 && await listing.Log.FindAsync(dataset, ct) is not null)
         {
@@ -185,7 +189,7 @@ public sealed class TableCommitter(
             {
                 continue; // Others may just be changing its log.
             }
-            catch (DeltaException)
+            catch (DeltaException) when (!TransactionScope.IsStaging)
             {
                 // Nobody can read it, so that nobody is disturbed.
                 await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct)) await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
@@ -193,6 +197,12 @@ public sealed class TableCommitter(
             }
 
             if (!isMeant(table)) return false;
+            if (table is not null && TransactionScope.IsStaging)
+            {
+                if (table.IsDeleted || await _deletion.MarkAsync(dataset, table, ct) is not null) return true;
+                continue;
+            }
+
             if (table is null && !await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(ct)) return false;
             if (table?.IsDeleted == true) _deletion.EnsureIsOver(table);
             if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);

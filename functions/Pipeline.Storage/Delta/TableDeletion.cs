@@ -18,6 +18,9 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
 
+    /// <inheritdoc cref="TableCommitter.SettlesFor"/>
+    public static TimeSpan DefaultSettlesFor { get; } = TimeSpan.FromSeconds(1);
+
     /// <summary>The actions of a commit that hides a dataset.</summary>
     public static IReadOnlyList<DeltaAction> Actions()
     {

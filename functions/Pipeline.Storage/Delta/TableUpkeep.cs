@@ -28,7 +28,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     public async Task CheckpointAsync(DeltaSnapshot table, CancellationToken ct)
     {
         // What other programs keep in their logs beyond what is read here would be lost.
-        if (!TableRules.IsMaintained(table)) return;
+        if (!TableRules.IsMaintained(table) || table.IsStaged) return;
         if (table.Version - (table.Checkpoint ?? 0) < CommitsPerCheckpoint && table.LogBytes < BytesPerCheckpoint) return;
         // Files that are not deleted yet stay known: their names tell them from uploads.
         if (!await HasRecentCheckpointAsync(table, ct) && await WriteAsync(table, table.Removed.Values, ct)) await CleanAsync(table, ct);
@@ -104,7 +104,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         await Parallel.ForEachAsync(old, new ParallelOptions { MaxDegreeOfParallelism = ParallelWrites, CancellationToken = ct }, async (file, token) =>
         {
             if (file.File.IsCheckpoint) await store.DeleteAsync(DatasetFolders.Container, file.File.Path, token);
-            else await log.EraseAsync(table.Dataset, file.Info, token);
+            else await ErasedCommits.EraseAsync(store, table.Dataset, file.Info, token);
         });
         log.Purge(table.Dataset);
     }

@@ -23,9 +23,13 @@ public sealed record DataFlow(string By, string? JobId, DataUse? Use)
     /// <summary>Says, to the end of the asynchronous method that calls this, that it works for a job.</summary>
     public static void EnterJob(string jobId)
     {
-        if (Current?.JobId != jobId)
-            s_current.Value = new DataFlow(OfJob(jobId), jobId, null);
+        if (Current?.JobId == jobId) return;
+        s_current.Value = new DataFlow(OfJob(jobId), jobId, null);
+        TransactionScope.EnterJob(jobId);
     }
+
+    /// <summary>Works for nobody, to the end of the asynchronous method that calls this.</summary>
+    internal static void Leave() => s_current.Value = null;
 
     /// <summary>Says, to the end of the asynchronous method that calls this, what it works for.</summary>
     public static void Enter(DataUse use)

@@ -109,8 +109,9 @@ public sealed class TableEraser
     {
         if (await SnapshotAsync(dataset, ct) is not { } snapshot) return [];
         var schema = snapshot.Table("t");
-        if (SubjectSql.For(subject, schema.Columns) is not { } sql
-            || await HoldersAsync(snapshot, sql, visible: false, clean, ct) is not { Count: > 0 } holders)
+        if (SubjectSql.For(subject, schema.Columns) is not { } sql) return await EraseHistoryAsync(dataset, subject, ct);
+        await _tables.Transactions.AbortAllAsync(dataset, ct);
+        if (await HoldersAsync(snapshot, sql, visible: false, clean, ct) is not { Count: > 0 } holders)
             return await EraseHistoryAsync(dataset, subject, ct);
         // A plain folder becomes a table, which has the same files.
         if (await _tables.FindAsync(dataset, ct) is { } table) await ReplaceAsync(table, schema, sql, [.. holders.Select(h => h.File)], ct);

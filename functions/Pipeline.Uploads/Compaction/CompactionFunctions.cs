@@ -37,6 +37,7 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
             if (dataset.Fault is null && await listing.Log.FindAsync(dataset.Name, cancellationToken) is not null) await StartAsync(client, dataset.Name, cancellationToken);
         }
 
+        await new Transactions(datasets, listing, time).ExpireAsync(cancellationToken);
         await TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), cancellationToken);
     }
 

@@ -8,11 +8,13 @@ internal sealed class ScratchPostgres : IAsyncDisposable
 {
     private readonly string _name = $"scratch_{Guid.NewGuid():n}";
     private readonly NpgsqlConnection _admin;
+    private readonly string _database;
 
     private ScratchPostgres(string server)
     {
         _admin = new NpgsqlConnection(server);
-        Connection = new NpgsqlConnection($"{server};Database={_name};Timezone=UTC");
+        _database = $"{server};Database={_name};Timezone=UTC";
+        Connection = new NpgsqlConnection(_database);
     }
 
     public NpgsqlConnection Connection { get; }
@@ -26,6 +28,14 @@ internal sealed class ScratchPostgres : IAsyncDisposable
         await scratch._admin.ExecuteAsync($"create database {scratch._name}");
         await scratch.Connection.OpenAsync();
         return scratch;
+    }
+
+    /// <summary>Another connection to it.</summary>
+    public async Task<NpgsqlConnection> OpenAsync()
+    {
+        var connection = new NpgsqlConnection(_database);
+        await connection.OpenAsync();
+        return connection;
     }
 
     public async ValueTask DisposeAsync()

@@ -31,8 +31,8 @@ internal sealed class GatewayCommand : Verb
             context.Note($"Keys and rows are sent to {url} unencrypted. Use https.");
         var certificate = _tls.ReadCertificate(context, parsed);
         var endpoints = _endpoint.Read(parsed, certificate, DefaultPort);
-        await using var sql = SqlEndpointArguments.Start(context, endpoints.DuckDb, isPostgres: false, url, certificate);
-        await using var postgres = SqlEndpointArguments.Start(context, endpoints.Postgres, isPostgres: true, url, certificate);
+        await using var sql = _endpoint.Start(context, parsed, endpoints.DuckDb, isPostgres: false, url, certificate);
+        await using var postgres = _endpoint.Start(context, parsed, endpoints.Postgres, isPostgres: true, url, certificate);
         await Task.Delay(Timeout.Infinite, context.Interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

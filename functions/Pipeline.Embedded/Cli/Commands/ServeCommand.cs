@@ -77,8 +77,8 @@ internal sealed class ServeCommand : Verb
         var endpoints = _sql.Read(parsed, options.Certificate);
         await using var app = await LocalApp.StartAsync(options, context.Note, context.Interrupted);
         var url = app.Host.BaseAddress;
-        await using var sql = SqlEndpointArguments.Start(context, endpoints.DuckDb, isPostgres: false, url, options.Certificate);
-        await using var postgres = SqlEndpointArguments.Start(context, endpoints.Postgres, isPostgres: true, url, options.Certificate);
+        await using var sql = _sql.Start(context, parsed, endpoints.DuckDb, isPostgres: false, url, options.Certificate);
+        await using var postgres = _sql.Start(context, parsed, endpoints.Postgres, isPostgres: true, url, options.Certificate);
         app.Announce();
         if (!context.Settings.Quiet)
         {

@@ -14,6 +14,11 @@ internal sealed class SqlEndpointArguments(string portName, string portDescripti
     private readonly Option<int?> _postgresPort = CommonArguments.Number(
         "--postgres-port", "PORT", "Accept PostgreSQL clients on this port, with PostgreSQL's SQL; 0 picks a free one", 0, 65535);
 
+    private readonly Option<bool> _autocommit = new("--postgres-autocommit")
+    {
+        Description = "Commit each statement on --postgres-port by itself, also after BEGIN",
+    };
+
     private readonly Option<string?> _listen = new(listenName)
     {
         Description = "IP address for PostgreSQL clients; any but loopback needs --certificate [default: 127.0.0.1]",
@@ -22,7 +27,8 @@ internal sealed class SqlEndpointArguments(string portName, string portDescripti
 
     /// <summary>Starts the endpoint, and says where it is; null without an address.</summary>
     /// <exception cref="CliException">The address cannot be used.</exception>
-    public static GatewayServer? Start(CliContext context, IPEndPoint? address, bool isPostgres, Uri app, ServerCertificate? certificate)
+    public GatewayServer? Start(
+        CliContext context, ParseResult parsed, IPEndPoint? address, bool isPostgres, Uri app, ServerCertificate? certificate)
     {
         if (address is null) return null;
         try
@@ -30,8 +36,10 @@ internal sealed class SqlEndpointArguments(string portName, string portDescripti
             var server = new GatewayServer(new GatewayOptions(address, app)
             {
                 IsPostgres = isPostgres,
+                IsAutocommit = parsed.GetValue(_autocommit),
                 Certificate = certificate is null ? null : () => certificate.Current(context.Note),
                 Log = context.Error.WriteLine,
+                Warn = context.Error.WriteLine,
             });
             var name = isPostgres ? "PostgreSQL" : "SQL";
             if (!context.Settings.Quiet)
@@ -47,6 +55,7 @@ internal sealed class SqlEndpointArguments(string portName, string portDescripti
     public void AddTo(Command command)
     {
         command.Options.Add(_postgresPort);
+        command.Options.Add(_autocommit);
         command.Options.Add(_port);
         command.Options.Add(_listen);
     }
@@ -59,6 +68,7 @@ internal sealed class SqlEndpointArguments(string portName, string portDescripti
         var postgresPort = parsed.GetValue(_postgresPort);
         var port = parsed.GetValue(_port) ?? (postgresPort is null ? defaultPort : null);
         if (text is not null && (port ?? postgresPort) is null) throw Usage($"{listenName} needs {portName} or {_postgresPort.Name}.");
+        if (parsed.GetValue(_autocommit) && postgresPort is null) throw Usage($"{_autocommit.Name} needs {_postgresPort.Name}.");
         if (port > 0 && port == postgresPort) throw Usage($"{portName} and {_postgresPort.Name} need different ports.");
         var address = IPAddress.Loopback;
         if (text is not (null or "localhost") && !IPAddress.TryParse(text, out address))

@@ -94,6 +94,12 @@ internal sealed class TableBed(int partitions = 1) : IAsyncDisposable
         var definition = JsonNode.Parse(await File.ReadAllTextAsync(file))!;
         definition["layout"] = layout;
         await File.WriteAllTextAsync(file, definition.ToJsonString());
+        // Earlier versions did not store a state's layout with it.
+        foreach (var path in (await Bed.ListAsync("stream-state")).Where(path => path.EndsWith("/state.json", StringComparison.Ordinal)))
+        {
+            var state = JsonNode.Parse(await Bed.ReadAsync("stream-state", path))!.AsObject();
+            if (state.Remove("layout")) await File.WriteAllTextAsync(Path.Combine(Bed.Folder, "stream-state", path), state.ToJsonString());
+        }
     }
 
     public async Task<IReadOnlyList<string>> FlushAsync()

@@ -1,0 +1,138 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>The transaction that a request to the query API runs in.</summary>
+internal sealed class QueryTransaction : IDisposable
+{
+    /// <summary>The request's field with the transaction's id.</summary>
+    public const string Field = "transaction";
+
+    /// <summary>In place of an id: begins a transaction if the statement is staged.</summary>
+    public const string New = "new";
+
+    /// <summary>Has the transaction's id in the answer to a statement that is staged.</summary>
+    public const string Header = "Pipeline-Transaction";
+
+    private readonly HttpContext _context;
+    private readonly BatchPublisher _publisher;
+    private readonly TransactionRecord _record;
+    private TransactionScope? _scope;
+
+    private QueryTransaction(HttpContext context, BatchPublisher publisher, TransactionRecord record) =>
+        (_context, _publisher, _record) = (context, publisher, record);
+
+    private Transactions Transactions => _publisher.Tables.Transactions;
+
+    private bool IsNew => _record.ETag is null;
+
+    /// <exception cref="StorageException">It has ended, or is another user's.</exception>
+    public static async Task<QueryTransaction> OpenAsync(HttpContext context, string id, CancellationToken ct)
+    {
+        var publisher = context.RequestServices.GetRequiredService<BatchPublisher>();
+        var owner = Caller.Current?.Name;
+        var record = id == New ? new TransactionRecord(TransactionScope.NewId(), owner)
+            : await publisher.Tables.Transactions.FindAsync(id, owner, ct);
+        return new QueryTransaction(context, publisher, record ?? throw TransactionStore.Ended());
+    }
+
+    /// <summary>Runs COMMIT, ROLLBACK, SAVEPOINT and ROLLBACK TO. Returns false for other SQL.</summary>
+    public async Task<bool> TryControlAsync(string sql, IDataPolicy policy, CancellationToken ct)
+    {
+        const int MaxWords = 4;
+        var words = sql.TrimEnd().TrimEnd(';').Split((char[]?)null, MaxWords, StringSplitOptions.RemoveEmptyEntries);
+        if (!IsNew && words is [var only] && NameScope.Same(only, "ROLLBACK"))
+        {
+            await Transactions.AbortAsync(_record.Id, hasNoCommit: false, ct);
+            return true;
+        }
+
+        if (_record.State != TransactionState.Open) throw TransactionStore.Ended();
+        var running = (IsNew, words) switch
+        {
+            (false, [var verb]) when NameScope.Same(verb, "COMMIT") => CommitAsync(policy, ct),
+            (false, [var verb, var name]) when NameScope.Same(verb, "SAVEPOINT") => Transactions.SaveAsync(_record, name, ct),
+            (false, [var verb, var to, var name]) when NameScope.Same($"{verb} {to}", "ROLLBACK TO") =>
+                Transactions.RollBackToAsync(_record, name, ct),
+            _ => null,
+        };
+        if (running is not null) await running;
+        return running is not null;
+    }
+
+    /// <summary>Lets the calling asynchronous method see the staged commits.</summary>
+    public void Enter() => _scope = IsNew ? null : TransactionScope.Enter(_record);
+
+    /// <summary>Submits the job of a statement.</summary>
+    /// <param name="spec">The statement.</param>
+    /// <param name="use">The data that it names.</param>
+    /// <param name="check">Checks it without running it.</param>
+    /// <param name="submit">Submits it with an id; null for any.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <exception cref="StorageException">It can only run after a COMMIT.</exception>
+    public async Task<(string Id, string Kind)> SubmitAsync(
+        BatchSpec spec, DataUse use, Func<Task> check, Func<string?, Task<(string Id, string Kind)>> submit, CancellationToken ct)
+    {
+        var mode = await ModeOfAsync(spec, ct);
+        if (await FindObstacleAsync(spec, use, mode, ct) is { } table)
+        {
+            // A client commits because of this error, which it should not do for a statement that fails anyway.
+            await check();
+            throw new StorageException($"{spec.Handler.CommandOf(spec)} cannot be staged, and the transaction has changed '{table}'. "
+                + "Commit first.")
+            { Code = ErrorCodes.ActiveTransaction };
+        }
+
+        if (mode == TransactionMode.Outside || (mode == TransactionMode.Reads && _record.Tables.Count == 0))
+        {
+            TransactionScope.Leave();
+            return await submit(null);
+        }
+
+        var stages = mode == TransactionMode.Stages;
+        var id = JobId.New(_publisher.Datasets.Time.GetUtcNow()) + TransactionScope.JobSuffix(_record.Id, stages);
+        await Transactions.StartJobAsync(_record, id, ct);
+        try
+        {
+            var job = await submit(id);
+            if (stages) _context.Response.Headers[Header] = _record.Id;
+            return job;
+        }
+        catch when (IsNew)
+        {
+            await Transactions.AbortAsync(_record.Id, hasNoCommit: true, CancellationToken.None);
+            throw;
+        }
+    }
+
+    public void Dispose() => _scope?.Dispose();
+
+    // Views are not staged, so neither is a drop that takes some with it.
+    private async Task<TransactionMode> ModeOfAsync(BatchSpec spec, CancellationToken ct) =>
+        spec is { Statement: CatalogStatement { Behavior: DropBehavior.Cascade }, Output.Dataset: var name }
+        && (await ViewDependencies.FindAsync(_publisher.Datasets.Relations, name, [name], ct)).Count > 0
+            ? TransactionMode.Outside : spec.Handler.TransactionMode;
+
+    private async Task<string?> FindObstacleAsync(BatchSpec spec, DataUse use, TransactionMode mode, CancellationToken ct)
+    {
+        if (mode == TransactionMode.Outside)
+            return use.InputDatasets.Concat(use.OutputDatasets).FirstOrDefault(name => _record.Find(name) is not null);
+        // The name of a dropped table is free only after the commit.
+        return spec is { Statement: CreateStatement, Output.Dataset: var created } && _record.Find(created) is not null
+            && await _publisher.Datasets.Log.FindAsync(created, ct) is null ? created : null;
+    }
+
+    private Task CommitAsync(IDataPolicy policy, CancellationToken ct) => AuditScope.RunAsync(async () =>
+    {
+        var use = new DataUse("query", [], [.. _record.Tables.Select(table => DataUse.Dataset(table.Name))]) { Action = "COMMIT" };
+        QueryTrace.Current?.Use = use;
+        await policy.EnsureAsync(use, ct);
+        var outcome = await Transactions.CommitAsync(_record, ct);
+        await _publisher.Timings.CleanUpAsync(outcome.Dropped.Select(table => new DroppedRelation(table.Name, table.Id)), ct);
+        QueryAnswer.AddHeaders(_context.Response, outcome.Warnings);
+    });
+}

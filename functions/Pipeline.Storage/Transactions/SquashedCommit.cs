@@ -1,0 +1,77 @@
+namespace Pipeline.Storage;
+
+/// <summary>The staged commits of one table as a single commit.</summary>
+/// <param name="Table">The table.</param>
+/// <param name="Operation">What it does, in Delta's words. Incremental readers tell from that which rows are new.</param>
+/// <param name="Actions">Its actions, without the commit's info.</param>
+internal sealed record SquashedCommit(StagedTable Table, string Operation, IReadOnlyList<DeltaAction> Actions)
+{
+    /// <summary>The table's new metadata; null if it stays.</summary>
+    public DeltaMetadata? Metadata => Actions.Select(action => action.MetaData).LastOrDefault(metadata => metadata is not null);
+
+    public bool Drops => Metadata?.Configuration.ContainsKey(TableRules.Deleted) == true;
+
+    public List<DeltaAdd> Added => [.. Actions.Select(action => action.Add).OfType<DeltaAdd>()];
+
+    /// <summary>The keys of the files whose rows it removes.</summary>
+    public List<(string Path, string? Deletes)> Replaced =>
+        [.. Actions.Select(action => action.Remove).OfType<DeltaRemove>().Where(file => file.DataChange).Select(file => file.Key)];
+
+    /// <summary>Combines commits. A file that one adds and another removes becomes a tombstone, so that it is vacuumed.</summary>
+    public static SquashedCommit Of(StagedTable table, List<List<DeltaAction>> commits)
+    {
+        var all = commits.SelectMany(actions => actions).ToList();
+        var metadata = all.FindLast(action => action.MetaData is not null);
+        var protocol = all.FindLast(action => action.Protocol is not null);
+        var drops = metadata?.MetaData!.Configuration.ContainsKey(TableRules.Deleted) == true;
+        var files = new NetFiles(convertsFiles: commits.Count > 1 && all.Exists(action => action.Add?.DataChange == false));
+        foreach (var action in all)
+        {
+            if (action.Remove is { } removed) files.Remove(removed);
+            if (action.Add is { } added) files.Add(added);
+        }
+
+        if (drops) files.RemoveAdded();
+        var operations = commits.Select(actions => actions[0].CommitInfo!.Operation!).Distinct().ToList();
+        var operation = drops ? "DELETE" : OperationOf(operations, files.ConvertsFiles);
+        return new SquashedCommit(table, operation, [.. new[] { protocol, metadata }.OfType<DeltaAction>(), .. files.Actions]);
+    }
+
+    /// <summary>The actions with tombstones from which the retention counts.</summary>
+    public List<DeltaAction> At(long now) => [.. Actions.Select(action => action.Remove is { } file
+        ? new DeltaAction { Remove = file with { DeletionTimestamp = Math.Max(now, file.DeletionTimestamp ?? 0) } } : action)];
+
+    private static string OperationOf(List<string> operations, bool convertsFiles)
+    {
+        if (convertsFiles) return "MERGE";
+        if (operations is [var only]) return only;
+        return operations.TrueForAll(operation => operation is "WRITE" or "DELETE") ? "WRITE" : "MERGE";
+    }
+
+    // Once a commit has converted files, it is no longer known which of the remaining files have only old rows.
+    private sealed class NetFiles(bool convertsFiles)
+    {
+        private readonly OrderedDictionary<(string Path, string? Deletes), DeltaAdd> _added = [];
+        private readonly OrderedDictionary<(string Path, string? Deletes), DeltaRemove> _removed = [];
+        private readonly Dictionary<string, DeltaAdd> _everAdded = [];
+
+        public bool ConvertsFiles => convertsFiles;
+
+        public IEnumerable<DeltaAction> Actions => _removed.Values.Select(file => new DeltaAction { Remove = file })
+            .Concat(_added.Values.Select(file => new DeltaAction { Add = file }));
+
+        public void Add(DeltaAdd file)
+        {
+            file = AddedRows.SkipIntermediate(file, _everAdded) with { DataChange = file.DataChange || convertsFiles };
+            _everAdded[AddedRows.IdOf(file.Path)] = _added[file.Key] = file;
+        }
+
+        public void Remove(DeltaRemove file) =>
+            _removed[file.Key] = file with { DataChange = !_added.Remove(file.Key) && (file.DataChange || convertsFiles) };
+
+        public void RemoveAdded()
+        {
+            foreach (var file in _added.Values.ToList()) Remove(new DeltaRemove { Path = file.Path, Tags = file.Tags });
+        }
+    }
+}

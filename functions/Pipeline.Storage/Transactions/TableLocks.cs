@@ -1,0 +1,111 @@
+namespace Pipeline.Storage;
+
+/// <summary>
+/// The second phase of a commit to several tables. A lock is a version that changes nothing, and holds while it is the latest. Whoever
+/// reads a locked table asks the transaction's record, and completes or aborts a commit whose host has died.
+/// </summary>
+internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionStore transactions)
+{
+    // Its version is that of the table's last lock.
+    private const string AppId = "pipeline.lock";
+    private const string LockPrefix = "lock-";
+
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Whether a version is a lock. That of a table behind a connection is another app's business.</summary>
+    public static bool IsLock(DeltaSnapshot table) =>
+        table.Transactions.GetValueOrDefault(AppId)?.Version == table.Version && !ConnectedName.Is(table.Dataset);
+
+    /// <summary>Locks a table after a version. Returns false if another writer has come first.</summary>
+    public async Task<bool> TryLockAsync(TransactionRecord record, DeltaSnapshot table, CancellationToken ct)
+    {
+        var info = log.InfoOf(table, "PREPARE", LockPrefix + record.Id) with { UserName = record.Owner };
+        var locked = new DeltaTransaction { AppId = AppId, Version = table.Version + 1, LastUpdated = info.Timestamp };
+        return await log.TryWriteAsync(table.Dataset, table, info, [new DeltaAction { Txn = locked }], ct) is not null;
+    }
+
+    /// <summary>The latest version of a locked table. It is still a lock if that transaction has not decided yet.</summary>
+    public async Task<DeltaSnapshot?> ResolveAsync(DeltaSnapshot? table, CancellationToken ct)
+    {
+        RunAsApp();
+        for (; table is not null && IsLock(table); table = await log.FindHeadAsync(table.Dataset, ct))
+        {
+            var record = await OwnerOfAsync(table, ct) is { } id ? await transactions.FindAsync(id, ct) : null;
+            if (record is not null && transactions.IsCommitting(record)) return table;
+            if (record is { State: TransactionState.Committing })
+                await transactions.TryWriteAsync(record with { State = TransactionState.Aborted }, ct);
+            else if (record is { State: TransactionState.Committed } && await ReadAsync(record, table.Dataset, ct) is { } commit)
+                await TryPublishAsync(record, commit, table, ct);
+            else
+                await log.TryWriteAsync(table.Dataset, table, log.InfoOf(table, "ROLLBACK"), [], ct);
+        }
+
+        return table;
+    }
+
+    /// <summary>The latest version of a table, as soon as that is no lock.</summary>
+    public async Task<DeltaSnapshot?> WaitAsync(string dataset, CancellationToken ct)
+    {
+        while (true)
+        {
+            var table = await ResolveAsync(await log.FindHeadAsync(dataset, ct), ct);
+            if (table is null || !IsLock(table)) return table;
+            await Task.Delay(s_pollInterval, ct);
+        }
+    }
+
+    /// <summary>What a transaction changes about a table; null if its staged commits were deleted.</summary>
+    public async Task<SquashedCommit?> ReadAsync(TransactionRecord record, string dataset, CancellationToken ct) =>
+        record.Find(dataset) is { } table && await transactions.ReadAsync(record, record.CommitsOf(dataset), ct) is { } commits
+            ? SquashedCommit.Of(table, commits) : null;
+
+    /// <summary>Writes a commit after a version, and notifies the subscribers. Returns false if another writer has come first.</summary>
+    public async Task<bool> TryPublishAsync(TransactionRecord record, SquashedCommit commit, DeltaSnapshot table, CancellationToken ct)
+    {
+        var info = log.InfoOf(table, commit.Operation, record.Id) with { UserName = record.Owner };
+        if (await log.TryWriteAsync(table.Dataset, table, info, commit.At(info.Timestamp!.Value), ct) is null) return false;
+        CommitTracker.MarkCommitted();
+        if (!commit.Drops) await SuccessMarkers.WriteAsync(store, table.Dataset, ct);
+        return true;
+    }
+
+    /// <summary>Publishes the commit of a transaction that has decided so, unless somebody has done that.</summary>
+    /// <exception cref="StorageException">Another engine, which knows no locks, has removed files that the commit replaces.</exception>
+    public async Task PublishAsync(TransactionRecord record, SquashedCommit commit, CancellationToken ct)
+    {
+        while (await log.FindHeadAsync(commit.Table.Name, ct) is { } table && table.Metadata.Id == commit.Table.Id)
+        {
+            var since = await log.ActionsSinceAsync(table, commit.Table.Version, ct);
+            if (since is null || since.Any(action => action.CommitInfo?.TxnId == record.Id)) return;
+            if (IsLock(table) && await OwnerOfAsync(table, ct) != record.Id)
+            {
+                await WaitAsync(table.Dataset, ct);
+                continue;
+            }
+
+            if (!commit.Replaced.TrueForAll(table.Files.ContainsKey))
+            {
+                throw new StorageException($"Another engine has rewritten files of '{table.Dataset}' during the COMMIT. "
+                    + "The transaction's changes to that table are lost, and those to its other tables stand. Repeat the lost ones.");
+            }
+
+            if (await TryPublishAsync(record, commit, table, ct)) return;
+        }
+    }
+
+    // Who finds a lock may lack the right to write the table, and what it reads must not pass its policies on to that.
+    private static void RunAsApp()
+    {
+        AccessContext.Leave();
+        DataFlow.Leave();
+        TransactionScope.Leave();
+        CommitTracker.Start();
+    }
+
+    private async Task<string?> OwnerOfAsync(DeltaSnapshot locked, CancellationToken ct)
+    {
+        var id = (await log.ReadCommitAsync(locked.Dataset, locked.Version, ct))?.FirstOrDefault()?.CommitInfo?.TxnId ?? "";
+        return id.StartsWith(LockPrefix, StringComparison.Ordinal) && TransactionScope.IsId(id[LockPrefix.Length..])
+            ? id[LockPrefix.Length..] : null;
+    }
+}

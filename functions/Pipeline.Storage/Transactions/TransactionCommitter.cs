@@ -1,0 +1,102 @@
+namespace Pipeline.Storage;
+
+/// <summary>
+/// Commits a transaction. One table needs only its Delta commit. Several are checked and locked in the order of their names. Then one write
+/// of the record decides, and their commits are published.
+/// </summary>
+internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListing listing, TimeProvider time, Transactions transactions)
+{
+    private readonly TransactionStore _records = catalog.Log.Transactions;
+    private readonly TableLocks _locks = catalog.Log.Locks;
+
+    /// <summary>Commits an open transaction.</summary>
+    /// <exception cref="StorageException">It has a conflict, and was rolled back. After other errors, it may have committed.</exception>
+    public async Task<CommitOutcome> CommitAsync(TransactionRecord record, CancellationToken ct)
+    {
+        var tracker = CommitTracker.Start();
+        var commits = new List<SquashedCommit>();
+        var warnings = new List<string>();
+        try
+        {
+            var checks = await CheckAsync(record, ct);
+            commits.AddRange(checks.Select(check => check.Commit));
+            // From here on, a client that goes away must not leave tables locked.
+            record = await DecideAsync(record, checks, CancellationToken.None);
+            await FinishAsync(record, commits, CancellationToken.None);
+        }
+        catch (Exception e) when (tracker.HasCommitted && AfterCommit.IsOutage(e))
+        {
+            warnings.Add(e is StorageException { MayHeal: false } ? e.Message : AfterCommit.Warning("transaction", e));
+        }
+        catch (StorageException e) when (e is IncompatibleColumnsException or { Code: ErrorCodes.WriteConflict })
+        {
+            await transactions.AbortAsync(record.Id, hasNoCommit: true, CancellationToken.None);
+            throw;
+        }
+
+        return new CommitOutcome([.. commits.Where(commit => commit.Drops).Select(commit => commit.Table)], warnings);
+    }
+
+    /// <summary>Completes a transaction that has decided to commit, and whose host may have died.</summary>
+    public async Task RecoverAsync(TransactionRecord record, CancellationToken ct)
+    {
+        var commits = await Concurrent.SelectAsync(record.Tables, table => _locks.ReadAsync(record, table.Name, ct), ct);
+        await FinishAsync(record, [.. commits.OfType<SquashedCommit>()], ct);
+    }
+
+    private async Task<List<ConflictCheck>> CheckAsync(TransactionRecord record, CancellationToken ct)
+    {
+        var checks = new List<ConflictCheck>();
+        foreach (var table in record.Tables.OrderBy(table => table.Name, StringComparer.Ordinal))
+        {
+            var commit = await _locks.ReadAsync(record, table.Name, ct) ?? throw TransactionStore.Conflict(table.Name);
+            var check = new ConflictCheck(catalog, commit);
+            await check.CheckFilesAsync(ct);
+            await check.CheckLatestAsync(ct);
+            checks.Add(check);
+        }
+
+        foreach (var check in checks.Where(check => check.Commit.Drops))
+            await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(check.Commit.Table.Name), ct);
+        return checks;
+    }
+
+    private async Task<TransactionRecord> DecideAsync(TransactionRecord record, List<ConflictCheck> checks, CancellationToken ct)
+    {
+        record = await _records.TryWriteAsync(record with { State = TransactionState.Committing }, ct) ?? throw TransactionStore.Ended();
+        foreach (var check in checks)
+        {
+            var isWritten = false;
+            while (!isWritten)
+            {
+                var latest = await check.CheckLatestAsync(ct);
+                isWritten = await (checks.Count == 1
+                    ? _locks.TryPublishAsync(record, check.Commit, latest, ct) : _locks.TryLockAsync(record, latest, ct));
+            }
+        }
+
+        if (checks.Count < 2) return record;
+        record = await _records.TryWriteAsync(record with { State = TransactionState.Committed }, ct) ?? throw TransactionStore.Ended();
+        CommitTracker.MarkCommitted();
+        return record;
+    }
+
+    private async Task FinishAsync(TransactionRecord record, List<SquashedCommit> commits, CancellationToken ct)
+    {
+        if (record.State == TransactionState.Committed)
+            await Task.WhenAll(commits.Select(commit => _locks.PublishAsync(record, commit, ct)));
+        await _records.DeleteAsync(record, ct);
+        foreach (var commit in commits)
+        {
+            var table = await catalog.Log.FindHeadAsync(commit.Table.Name, ct);
+            if (table?.Metadata.Id == commit.Table.Id) await listing.Upkeep.CheckpointAsync(table, ct);
+            if (commit.Drops && table?.Metadata.Id == commit.Metadata!.Id)
+                await new TableDeletion(catalog.Store, listing, time).RemoveAsync(table, transactions.SettlesFor, ct);
+        }
+    }
+}
+
+/// <summary>What follows from a commit.</summary>
+/// <param name="Dropped">The tables that it has dropped.</param>
+/// <param name="Warnings">What has failed after it.</param>
+internal sealed record CommitOutcome(IReadOnlyList<StagedTable> Dropped, IReadOnlyList<string> Warnings);

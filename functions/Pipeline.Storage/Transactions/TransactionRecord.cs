@@ -1,0 +1,71 @@
+using System.Text.Json.Serialization;
+
+namespace Pipeline.Storage;
+
+/// <summary>How far a transaction has come. A conditional write of its record makes each step.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<TransactionState>))]
+internal enum TransactionState
+{
+    /// <summary>Its statements stage their commits.</summary>
+    Open,
+
+    /// <summary>It locks its tables, or writes the commit of its only one.</summary>
+    Committing,
+
+    /// <summary>It has locked all its tables. Whoever finds one of them still locked publishes its commit.</summary>
+    Committed,
+
+    /// <summary>None of its commits will be published.</summary>
+    Aborted,
+}
+
+/// <summary>A table as it was when a transaction first changed it.</summary>
+/// <param name="Name">Its dataset.</param>
+/// <param name="Id">Its Delta id.</param>
+/// <param name="Version">The version that the staged commits follow.</param>
+/// <param name="Pseudonyms">The ETag of its pseudonym settings; null without any.</param>
+internal sealed record StagedTable(string Name, string Id, long Version, string? Pseudonyms);
+
+/// <summary>A Delta commit that only its transaction sees.</summary>
+/// <param name="Table">Its dataset.</param>
+/// <param name="Job">The job that has made it.</param>
+/// <param name="File">The name of its file.</param>
+internal sealed record StagedCommit(string Table, string Job, string File);
+
+/// <summary>A transaction as it is stored. Its commits may quote values, so they are in their tables' folders instead.</summary>
+/// <param name="Id">Its id.</param>
+/// <param name="Owner">The only user who may use it.</param>
+internal sealed record TransactionRecord(string Id, string? Owner)
+{
+    /// <summary>The folder of a table's staged commits.</summary>
+    public const string Folder = "_staged";
+
+    public TransactionState State { get; init; }
+
+    /// <summary>The job of its latest statement. No other job may stage a commit, so a late attempt cannot repeat an undone one.</summary>
+    public string? RunningJob { get; init; }
+
+    public IReadOnlyList<StagedTable> Tables { get; init; } = [];
+
+    /// <summary>The commits of all tables, in their order.</summary>
+    public IReadOnlyList<StagedCommit> Commits { get; init; } = [];
+
+    /// <summary>How many commits it had at each savepoint.</summary>
+    public IReadOnlyDictionary<string, int> Savepoints { get; init; } = new Dictionary<string, int>();
+
+    public DateTimeOffset UpdatedAt { get; init; }
+
+    /// <summary>Tells a writer whose answer was lost that the stored record is its own.</summary>
+    public Guid Revision { get; init; }
+
+    /// <summary>That of the stored record; null for a new one.</summary>
+    [JsonIgnore]
+    public string? ETag { get; init; }
+
+    /// <summary>Null if it has not changed that table.</summary>
+    public StagedTable? Find(string table) => Tables.FirstOrDefault(own => own.Name == table);
+
+    public List<StagedCommit> CommitsOf(string table) => [.. Commits.Where(commit => commit.Table == table)];
+
+    public string PathOf(StagedCommit commit) => $"{commit.Table}/{Folder}/{Id}/{commit.File}.json";
+}

@@ -1,0 +1,65 @@
+using System.Security.Cryptography;
+using System.Text.RegularExpressions;
+
+namespace Pipeline.Storage;
+
+/// <summary>The transaction whose staged commits the running request or task sees. A job's id names its transaction.</summary>
+internal sealed partial class TransactionScope : IDisposable
+{
+    private const int IdLength = 16;
+
+    private static readonly AsyncLocal<TransactionScope?> s_current = new();
+
+    private readonly string _id;
+    private TransactionRecord? _record;
+
+    // Background work that a request has started keeps its execution context.
+    private volatile bool _hasEnded;
+
+    private TransactionScope(string id) => _id = id;
+
+    /// <summary>Null outside a transaction.</summary>
+    public static TransactionScope? Current => s_current.Value is { _hasEnded: false } scope ? scope : null;
+
+    /// <summary>Whether the commits of the running task are staged, so that nothing else may follow from them yet.</summary>
+    public static bool IsStaging => Current?.Stages == true;
+
+    /// <summary>The job that runs; null in a request.</summary>
+    public string? Job { get; private init; }
+
+    private bool Stages { get; init; }
+
+    public static string NewId() => RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
+
+    public static bool IsId(string id) => id.Length == IdLength && id.All(char.IsAsciiHexDigitLower);
+
+    /// <summary>What the id of a job in a transaction ends with.</summary>
+    public static string JobSuffix(string id, bool stages) => $"-t{(stages ? 'w' : 'r')}{id}";
+
+    /// <summary>Reads in a transaction until it is disposed, or the calling asynchronous method ends.</summary>
+    public static TransactionScope Enter(TransactionRecord record) => s_current.Value = new(record.Id) { _record = record };
+
+    /// <summary>Runs in the transaction of a job, if it has one, until the calling asynchronous method ends.</summary>
+    public static void EnterJob(string jobId) => s_current.Value = Suffix().Match(jobId) is { Success: true, Groups: var groups }
+        ? new(groups["id"].Value) { Job = jobId, Stages = groups["mode"].Value == "w" } : null;
+
+    /// <summary>Runs outside of any transaction until the calling asynchronous method ends.</summary>
+    public static void Leave() => s_current.Value = null;
+
+    /// <summary>Its record; null if it has ended, or the job is not one of its statements.</summary>
+    public async Task<TransactionRecord?> FindAsync(TransactionStore transactions, CancellationToken ct)
+    {
+        if (_record is { } known) return known;
+        var record = await transactions.FindAsync(_id, ct);
+        var isMember = record?.State == TransactionState.Open && (record.RunningJob == Job || record.Commits.Any(own => own.Job == Job));
+        return _record = isMember ? record : null;
+    }
+
+    /// <summary>Keeps the record that was just stored. With null, the next use reads it again.</summary>
+    public void Keep(TransactionRecord? record) => _record = record;
+
+    public void Dispose() => _hasEnded = true;
+
+    [GeneratedRegex("^[0-9]{8}-[0-9]{6}-[0-9a-z]{8}-t(?<mode>[wr])(?<id>[0-9a-f]{16})$")]
+    private static partial Regex Suffix();
+}

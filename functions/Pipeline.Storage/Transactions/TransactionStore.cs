@@ -1,0 +1,101 @@
+using System.Text.Json;
+
+namespace Pipeline.Storage;
+
+/// <summary>Reads, writes and deletes the records of transactions and their staged commits.</summary>
+internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
+{
+    // Without a slash, a record belongs to no dataset.
+    private const string Prefix = ".transaction-";
+    private const string Container = DatasetFolders.Container;
+
+    // A commit that takes longer is taken for dead, and the next user of one of its tables aborts it.
+    private static readonly TimeSpan s_commitTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>Null once the transaction has ended.</summary>
+    public async Task<TransactionRecord?> FindAsync(string id, CancellationToken ct) =>
+        await store.FindJsonAsync<TransactionRecord>(Container, Prefix + id, JsonSerializerOptions.Web, ct) is var (record, etag)
+            ? record with { ETag = etag } : null;
+
+    /// <summary>The ids of all transactions.</summary>
+    public async Task<List<string>> ListAsync(CancellationToken ct) =>
+        await store.ListAsync(Container, Prefix, ct).Select(file => file.Path[Prefix.Length..]).ToListAsync(ct);
+
+    /// <summary>The ids of the transactions that have staged commits of a table.</summary>
+    public async Task<List<string>> ListAsync(string table, CancellationToken ct) =>
+        await store.ListAsync(Container, $"{table}/{TransactionRecord.Folder}/", ct)
+            .Select(file => file.Path.Split('/')[2]).Distinct().ToListAsync(ct);
+
+    /// <summary>Stores a record, and returns it; null if another writer has changed or deleted it since it was read.</summary>
+    public async Task<TransactionRecord?> TryWriteAsync(TransactionRecord record, CancellationToken ct)
+    {
+        record = record with { UpdatedAt = time.GetUtcNow(), Revision = Guid.NewGuid() };
+        var condition = record.ETag is { } etag ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
+        try
+        {
+            using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(record, JsonSerializerOptions.Web));
+            return record with { ETag = (await store.WriteAsync(Container, Prefix + record.Id, json, condition, ct)).ETag };
+        }
+        catch (ConditionFailedException)
+        {
+            return await FindAsync(record.Id, ct) is { } stored && stored.Revision == record.Revision ? stored : null;
+        }
+    }
+
+    /// <summary>Whether its COMMIT may still be running.</summary>
+    public bool IsCommitting(TransactionRecord record) =>
+        record.State == TransactionState.Committing && time.GetUtcNow() - record.UpdatedAt < s_commitTimeout;
+
+    /// <summary>The actions of a staged commit; null if it was deleted, with its transaction or with its table.</summary>
+    public async Task<List<DeltaAction>?> ReadAsync(TransactionRecord record, StagedCommit commit, CancellationToken ct)
+    {
+        var (path, actions) = (record.PathOf(commit), new List<DeltaAction>());
+        if (await store.TryReadAllAsync(Container, path, ct) is not { } lines) return null;
+        DeltaLog.ReadLines(commit.Table, path, lines, actions.Add);
+        return actions;
+    }
+
+    /// <summary>The actions of some staged commits, in their order; null if one was deleted.</summary>
+    public async Task<List<List<DeltaAction>>?> ReadAsync(TransactionRecord record, IEnumerable<StagedCommit> commits, CancellationToken ct)
+    {
+        var read = await Concurrent.SelectAsync(commits.ToList(), commit => ReadAsync(record, commit, ct), ct);
+        return read.Contains(null) ? null : [.. read.OfType<List<DeltaAction>>()];
+    }
+
+    /// <summary>Deletes staged commits that will never be published, with the data files that their jobs have written.</summary>
+    public Task DiscardAsync(TransactionRecord record, IEnumerable<StagedCommit> commits, CancellationToken ct) =>
+        Concurrent.ForEachAsync(commits, async commit =>
+        {
+            var paths = (await ReadAsync(record, commit, ct) ?? []).Select(action => action.Add?.Path ?? action.Remove?.Path);
+            foreach (var path in paths.OfType<string>().Where(path => path.Contains(commit.Job, StringComparison.Ordinal)))
+                await AttemptFiles.DeleteAsync(store, commit.Table, DeltaPath.ToObject(commit.Table, path), ct);
+            await store.DeleteAsync(Container, record.PathOf(commit), ct);
+        }, ct);
+
+    /// <summary>Deletes a record with its staged commits. Data files stay.</summary>
+    public async Task DeleteAsync(TransactionRecord record, CancellationToken ct)
+    {
+        // The listing also has the commits of attempts that have lost a race.
+        foreach (var table in record.Tables)
+        {
+            var files = await store.ListAsync(Container, $"{table.Name}/{TransactionRecord.Folder}/{record.Id}/", ct).ToListAsync(ct);
+            await Concurrent.ForEachAsync(files, file => store.DeleteAsync(Container, file.Path, ct), ct);
+        }
+
+        await store.DeleteAsync(Container, Prefix + record.Id, ct);
+    }
+
+    /// <summary>The error for a transaction that cannot go on.</summary>
+    public static StorageException Ended() => new(
+        "The transaction has ended: it was committed or rolled back, was idle for a day, or an erasure has aborted it. Start a new one.")
+    {
+        Code = ErrorCodes.WriteConflict,
+    };
+
+    /// <summary>The error for a table that others have changed.</summary>
+    public static StorageException Conflict(string table) =>
+        new($"Write conflict: another writer has changed '{table}' during the transaction, so nothing was written. Run it again.")
+        {
+            Code = ErrorCodes.WriteConflict,
+        };
+}

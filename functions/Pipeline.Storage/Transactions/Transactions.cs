@@ -1,0 +1,92 @@
+namespace Pipeline.Storage;
+
+/// <summary>Begins and ends transactions over tables. <see cref="StagedLog"/> is how their statements read and write.</summary>
+internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listing, TimeProvider time)
+{
+    // Shorter than the two days after which a vacuum deletes the files that no commit has.
+    private static readonly TimeSpan s_idleTimeout = TimeSpan.FromDays(1);
+
+    private readonly TransactionStore _records = catalog.Log.Transactions;
+
+    /// <inheritdoc cref="TableCommitter.SettlesFor"/>
+    public TimeSpan SettlesFor { get; init; } = TableDeletion.DefaultSettlesFor;
+
+    private TransactionCommitter Committer => new(catalog, listing, time, this);
+
+    /// <summary>A user's transaction; null if it has ended, or is another's.</summary>
+    public async Task<TransactionRecord?> FindAsync(string id, string? owner, CancellationToken ct) =>
+        await _records.FindAsync(id, ct) is { } record && record.Owner == owner ? record : null;
+
+    /// <summary>Makes a job the running statement of a transaction. A record that is not stored yet begins one.</summary>
+    public Task<TransactionRecord> StartJobAsync(TransactionRecord record, string jobId, CancellationToken ct) =>
+        WriteAsync(record with { RunningJob = jobId }, ct);
+
+    public Task SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) =>
+        WriteAsync(record with { Savepoints = new Dictionary<string, int>(record.Savepoints) { [savepoint] = record.Commits.Count } }, ct);
+
+    /// <summary>Undoes the commits after a savepoint.</summary>
+    public async Task RollBackToAsync(TransactionRecord record, string savepoint, CancellationToken ct)
+    {
+        if (!record.Savepoints.TryGetValue(savepoint, out var count))
+            throw new StorageException($"There is no savepoint '{savepoint}'.") { Code = ErrorCodes.UnknownObject };
+        var kept = record.Commits.Take(count).ToList();
+        await WriteAsync(record with
+        {
+            RunningJob = null,
+            Commits = kept,
+            Tables = [.. record.Tables.IntersectBy(kept.Select(commit => commit.Table), table => table.Name)],
+            Savepoints = record.Savepoints.Where(other => other.Value <= count).ToDictionary(),
+        }, ct);
+        await _records.DiscardAsync(record, record.Commits.Skip(count), ct);
+    }
+
+    /// <inheritdoc cref="TransactionCommitter.CommitAsync"/>
+    public Task<CommitOutcome> CommitAsync(TransactionRecord record, CancellationToken ct) => Committer.CommitAsync(record, ct);
+
+    /// <summary>Ends a transaction, and deletes all that it has staged. One that has decided to commit is completed instead.</summary>
+    /// <param name="id">The transaction.</param>
+    /// <param name="hasNoCommit">Whether the caller has run its COMMIT, and knows that nothing was published.</param>
+    /// <param name="ct">Cancels the work.</param>
+    public async Task AbortAsync(string id, bool hasNoCommit, CancellationToken ct)
+    {
+        while (await _records.FindAsync(id, ct) is { } record)
+        {
+            if (record.State == TransactionState.Committed)
+            {
+                await Committer.RecoverAsync(record, ct);
+            }
+            else if (record is { State: TransactionState.Committing, Tables.Count: 1 } && !hasNoCommit)
+            {
+                // Its commit may be in the log, or on its way there. If not, a vacuum deletes its files.
+                await _records.DeleteAsync(record, ct);
+            }
+            else if (await _records.TryWriteAsync(record with { State = TransactionState.Aborted }, ct) is { } aborted)
+            {
+                foreach (var table in record.Tables.Where(_ => record.State != TransactionState.Open))
+                    await catalog.Log.FindLastAsync(table.Name, ct); // Releases its lock.
+                await _records.DiscardAsync(aborted, aborted.Commits, ct);
+                await _records.DeleteAsync(aborted, ct);
+            }
+        }
+    }
+
+    /// <summary>Aborts the transactions that have changed a table, because their files may have rows that are being erased.</summary>
+    public async Task AbortAllAsync(string table, CancellationToken ct)
+    {
+        foreach (var id in await _records.ListAsync(table, ct)) await AbortAsync(id, hasNoCommit: false, ct);
+    }
+
+    /// <summary>Ends the transactions whose clients have gone away without doing that.</summary>
+    public async Task ExpireAsync(CancellationToken ct)
+    {
+        foreach (var id in await _records.ListAsync(ct))
+        {
+            if (await _records.FindAsync(id, ct) is not { } record || _records.IsCommitting(record)) continue;
+            if (record.State != TransactionState.Open || time.GetUtcNow() - record.UpdatedAt > s_idleTimeout)
+                await AbortAsync(id, hasNoCommit: false, ct);
+        }
+    }
+
+    private async Task<TransactionRecord> WriteAsync(TransactionRecord record, CancellationToken ct) =>
+        await _records.TryWriteAsync(record, ct) ?? throw TransactionStore.Ended();
+}

@@ -1,0 +1,191 @@
+using Microsoft.Extensions.Time.Testing;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Tests.Storage.Delta;
+
+/// <summary>A transaction's commits are seen all together or not at all, whatever happens to its host.</summary>
+public sealed class TransactionTests : IDisposable
+{
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+    private readonly DuckDb _duck = new();
+
+    public void Dispose() => _duck.Dispose();
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public async Task Commit_KilledAtEveryStorageCall_LeavesAllOrNothing(int count, bool expiresFirst)
+    {
+        var (names, outcomes) = (((string[])["a", "b", "dropped"])[..count], new List<bool>());
+        for (var isKilled = true; isKilled;)
+        {
+            using var bed = await CreateAsync(names);
+            var id = await BeginAsync(bed);
+            foreach (var name in names) await StageAsync(bed, id, job => AppendAsync(bed, name, job, 2));
+            if (count > 1) await StageAsync(bed, id, _ => bed.Tables.DeleteAsync("dropped", default));
+
+            isKilled = await CommitAndDieAsync(bed, id, atCall: outcomes.Count + 1);
+
+            _time.Advance(TimeSpan.FromMinutes(2));
+            using var next = new DatasetBed(_time, bed.Folder);
+            if (expiresFirst) await next.Tables.Transactions.ExpireAsync(default);
+            var seen = await Task.WhenAll(names.Select(name => CountAsync(next, name)));
+            outcomes.Add(seen[0] == 2);
+            Assert.Equal(outcomes[^1] ? ((int[])[2, 2, 0])[..count] : [.. names.Select(_ => 1)], seen);
+            await AppendAsync(next, "a", "later", 3);
+            _time.Advance(TimeSpan.FromDays(1.5));
+            await next.Tables.Transactions.ExpireAsync(default);
+            Assert.Equal(outcomes[^1] ? ["1", "2", "3"] : ["1", "3"], (await next.RowsAsync("a", "id")).Order());
+            var remains = (await PathsAsync(next)).Where(path => path.Contains(id, StringComparison.Ordinal));
+            Assert.All(remains, path => Assert.True(DatasetFolders.IsTableFile(path), path));
+        }
+
+        Assert.Equal([false, true], outcomes.Distinct());
+        Assert.Equal(outcomes.Order(), outcomes);
+    }
+
+    [Fact]
+    public async Task Writer_OfALockedTable_WaitsForTheCommit()
+    {
+        using var bed = await CreateAsync("a", "b");
+        using var other = new DatasetBed(_time, bed.Folder);
+        var id = await BeginAsync(bed);
+        foreach (var name in (string[])["a", "b"]) await StageAsync(bed, id, job => AppendAsync(bed, name, job, 2));
+        var (waits, writing) = (new TaskCompletionSource(), Task.CompletedTask);
+        bed.Store.Before = async call =>
+        {
+            if (!call.IsChange || call.Path != DeltaPath.Commit("b", 1)) return;
+            Assert.Equal(1, await CountAsync(other, "a"));
+            var looks = 0;
+            other.Store.BeforeLookAt = path => _ = path.EndsWith(id, StringComparison.Ordinal) && ++looks > 3 && waits.TrySetResult();
+            writing = AppendAsync(other, "a", "other", 3);
+            Assert.Same(waits.Task, await Task.WhenAny(waits.Task, writing));
+        };
+
+        await CommitAsync(bed, id);
+        await writing;
+
+        Assert.Equal(["1", "2", "3"], (await bed.RowsAsync("a", "id")).Order());
+        Assert.Equal(["WRITE", "WRITE", "PREPARE", "WRITE"], (await bed.Catalog.HistoryAsync("a", 9, default)).Select(v => v.Operation));
+    }
+
+    [Fact]
+    public async Task Erasure_OfAChangedTable_AbortsTheTransaction_AndDeletesItsFiles()
+    {
+        using var bed = await CreateAsync("a", "b");
+        var id = await BeginAsync(bed);
+        foreach (var name in (string[])["a", "b"]) await StageAsync(bed, id, job => AppendAsync(bed, name, job, 7));
+        var eraser = new TableEraser(
+            bed.Store, bed.Tables, bed.Listing, bed.Catalog, bed.Footers, new ParquetFetcher(bed.Store, bed.Footers), _time);
+
+        await eraser.EraseAsync("a", new DataSubject([new SubjectKey("id", "7")]), default);
+
+        Assert.DoesNotContain(await PathsAsync(bed), path => path.Contains(id, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task LateAttempt_OfAStatementThatWasUndone_StagesNothing()
+    {
+        using var bed = await CreateAsync("a");
+        var (id, undone) = (await BeginAsync(bed), "");
+        await bed.Tables.Transactions.SaveAsync(await FindAsync(bed, id), "s", default);
+        await StageAsync(bed, id, job => AppendAsync(bed, "a", undone = job, 2));
+        await bed.Tables.Transactions.RollBackToAsync(await FindAsync(bed, id), "s", default);
+
+        await Assert.ThrowsAsync<StorageException>(() => RunAsync(undone, job => AppendAsync(bed, "a", job, 2)));
+        await CommitAsync(bed, id);
+
+        Assert.Equal(1, await CountAsync(bed, "a"));
+    }
+
+    [Fact]
+    public async Task IncrementalReader_AfterDeletesAndInserts_GetsTheRowsThatItHasNotRead()
+    {
+        using var bed = await CreateAsync("a");
+        await AppendAsync(bed, "a", "unread", 2);
+        var id = await BeginAsync(bed);
+        await StageAsync(bed, id, job => AppendAsync(bed, "a", job, 3));
+        await StageAsync(bed, id, RewriteAllAsync);
+        await StageAsync(bed, id, RewriteAllAsync);
+
+        await CommitAsync(bed, id);
+
+        var table = (await bed.Listing.Log.FindAsync("a", default))!;
+        var added = await AddedRows.SinceAsync(bed.Store, bed.Listing.Log, table, 0, mayRepeat: false, default);
+        Assert.Equal(2, table.Version);
+        Assert.Equal([2, 3], added.Select(ValueOf).Order());
+
+        async Task RewriteAllAsync(string job)
+        {
+            var (old, added) = ((await bed.Listing.Log.FindAsync("a", default))!.Files.Values.ToList(), new List<DeltaAdd>());
+            foreach (var file in old) added.Add(AddedRows.AsRewrite(await WriteAsync(bed, "a", job, ValueOf(file)), file));
+            await bed.Tables.CommitAsync("a", _ => new TableChange("DELETE") { Removed = old, Added = added }, default);
+        }
+
+        static int ValueOf(DeltaAdd file) => Path.GetFileNameWithoutExtension(file.Path)[^1] - '0';
+    }
+
+    private static async Task<List<string>> PathsAsync(DatasetBed bed) =>
+        await bed.Store.ListAsync("datasets", "", default).Select(file => file.Path).ToListAsync();
+
+    private static async Task<int> CountAsync(DatasetBed bed, string name) =>
+        (await bed.Listing.Log.FindAsync(name, default))?.Files.Count ?? 0;
+
+    private static async Task<string> BeginAsync(DatasetBed bed) =>
+        (await bed.Tables.Transactions.StartJobAsync(new TransactionRecord(TransactionScope.NewId(), null), "", default)).Id;
+
+    private static async Task<TransactionRecord> FindAsync(DatasetBed bed, string id) =>
+        (await bed.Tables.Transactions.FindAsync(id, null, default))!;
+
+    private static async Task CommitAsync(DatasetBed bed, string id) =>
+        await bed.Tables.Transactions.CommitAsync(await FindAsync(bed, id), default);
+
+    // Returns false if the commit needs fewer calls.
+    private static async Task<bool> CommitAndDieAsync(DatasetBed bed, string id, int atCall)
+    {
+        var calls = 0;
+        bed.Store.Before = call => call.IsChange && Interlocked.Increment(ref calls) >= atCall
+            ? throw new FaultyStore.KilledException() : Task.CompletedTask;
+        var error = await Record.ExceptionAsync(() => CommitAsync(bed, id));
+        Assert.True(error is null or FaultyStore.KilledException, error?.ToString());
+        return error is not null;
+    }
+
+    private static async Task RunAsync(string job, Func<string, Task> statement)
+    {
+        DataFlow.EnterJob(job);
+        await statement(job);
+    }
+
+    private async Task StageAsync(DatasetBed bed, string id, Func<string, Task> statement)
+    {
+        var job = JobId.New(_time.GetUtcNow()) + TransactionScope.JobSuffix(id, stages: true);
+        await bed.Tables.Transactions.StartJobAsync(await FindAsync(bed, id), job, default);
+        await RunAsync(job, statement);
+    }
+
+    private async Task<DatasetBed> CreateAsync(params string[] names)
+    {
+        var bed = new DatasetBed(_time);
+        foreach (var name in names) await AppendAsync(bed, name, "first", 1);
+        return bed;
+    }
+
+    private async Task AppendAsync(DatasetBed bed, string name, string job, int value)
+    {
+        var file = await WriteAsync(bed, name, job, value);
+        await bed.Tables.CommitAsync(name, _ => new TableChange("WRITE") { Added = [file], Columns = [new("id", "INTEGER")] }, default);
+    }
+
+    // The file's name ends with its only value.
+    private async Task<DeltaAdd> WriteAsync(DatasetBed bed, string name, string job, int value)
+    {
+        var local = bed.Folder[$"{Guid.NewGuid():n}.parquet"];
+        _duck.Write($"SELECT {value} AS id", local);
+        await using var content = File.OpenRead(local);
+        var file = await bed.Store.WriteAsync("datasets", $"{name}/{job}~000000000000-{value}.parquet", content, default, default);
+        return TableCommitter.Describe(name, file, await bed.Footers.ReadAsync(file, default), []);
+    }
+}
