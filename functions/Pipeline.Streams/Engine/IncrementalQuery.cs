@@ -11,6 +11,9 @@ internal sealed class IncrementalQuery(DuckDbSession session, MaintainedPlan pla
     // Below this, neither the space of deleted rows nor the size of a change is a reason to build everything again.
     private const long FewRows = 50_000;
 
+    // Totals of this size are built again if half as many states have come: that takes fewer statements, and leaves no deleted rows.
+    private const long SomeTotals = 500;
+
     private readonly IncrementalPlan _plan = plan.Incremental;
     private readonly WindowedPlan _totals = plan.State;
     private (long Revision, long Merges)? _built;
@@ -104,6 +107,7 @@ internal sealed class IncrementalQuery(DuckDbSession session, MaintainedPlan pla
 
     private bool TryUpdate(CancellationToken cancellationToken)
     {
+        if (_totals.Table is null && _rows is >= SomeTotals and < FewRows && 2 * (state.Added - _applied.Total) > _rows) return false;
         // A merge drops the events that have left a top N.
         if (_built is not var (revision, merges) || _plan.Inputs.Any(input => input.Keys.Count == 0)
             || (merges != state.Merges && _totals.Table?.Needed.Count > 0) || _replaced > Math.Max(FewRows, _rows))

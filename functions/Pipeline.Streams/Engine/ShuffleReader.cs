@@ -23,7 +23,7 @@ internal sealed class ShuffleReader : IDisposable
     private readonly IReadOnlyList<ColumnSchema> _columns;
     private readonly PreparedSql _measure;
     private readonly PreparedSql _append;
-    private readonly PreparedSql _clear;
+    private readonly ScratchTable _scratch;
 
     public ShuffleReader(DuckDbSession session, WindowedPlan plan, StreamWindow window, WindowSql sql, Func<string, string> appendSql)
     {
@@ -41,7 +41,7 @@ internal sealed class ShuffleReader : IDisposable
         _measure = session.Prepare($"SELECT count(*), count(*) FILTER ({isOpen}), coalesce(max({Offset}), 0) + 1, "
             + $"CAST({earliest} AS BIGINT), coalesce(max({WindowSql.Horizon}), {WindowSql.NoHorizon}) FROM {rows}");
         _append = session.Prepare(appendSql($"(SELECT * FROM {rows} WHERE {isOpen})"));
-        _clear = session.Prepare($"TRUNCATE {Table}");
+        _scratch = new ScratchTable(session, Table);
     }
 
     /// <param name="file">The Parquet file.</param>
@@ -63,7 +63,7 @@ internal sealed class ShuffleReader : IDisposable
         }
         finally
         {
-            _clear.Run(CancellationToken.None);
+            _scratch.Clear();
         }
     }
 
@@ -71,6 +71,6 @@ internal sealed class ShuffleReader : IDisposable
     {
         _measure.Dispose();
         _append.Dispose();
-        _clear.Dispose();
+        _scratch.Dispose();
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ShuffleWriter : IDisposable
     private readonly string _columns;
     private readonly PreparedSql _targets;
     private readonly PreparedSql _write;
-    private readonly PreparedSql _clear;
+    private readonly ScratchTable _scratch;
     private (string Hash, PreparedSql Statement)? _fill;
 
     /// <param name="session">Where the state is.</param>
@@ -28,7 +28,7 @@ internal sealed class ShuffleWriter : IDisposable
         session.Execute($"CREATE TABLE {Table} AS {SqlText.EmptySelect([.. columns, new(Target, "BIGINT")])}");
         _targets = session.Prepare($"SELECT DISTINCT {Target} FROM {Table} ORDER BY 1");
         _write = session.PrepareExact($"SELECT {_columns} FROM {Table} WHERE {Target} = {StatementValues.First}", columns, file);
-        _clear = session.Prepare($"TRUNCATE {Table}");
+        _scratch = new ScratchTable(session, Table);
     }
 
     /// <summary>The parts that have rows, each in the order of its batches.</summary>
@@ -50,7 +50,7 @@ internal sealed class ShuffleWriter : IDisposable
             parts.Add(new ShufflePart(partition, await PortableFile.ReadAllBytesAsync(_file, cancellationToken), rows));
         }
 
-        _clear.Run(cancellationToken);
+        _scratch.Clear();
         return parts;
     }
 
@@ -59,6 +59,6 @@ internal sealed class ShuffleWriter : IDisposable
         _fill?.Statement.Dispose();
         _targets.Dispose();
         _write.Dispose();
-        _clear.Dispose();
+        _scratch.Dispose();
     }
 }

@@ -35,7 +35,7 @@ internal sealed class WindowState : IDisposable
     private readonly List<PreparedSql> _appends;
     private readonly string _columns;
     private readonly PreparedSql _delta;
-    private readonly PreparedSql _clear;
+    private readonly ScratchTable _scratch;
     private readonly PreparedSql _forget;
     private readonly PreparedSql _countKeys;
     private readonly ShuffleReader _shuffled;
@@ -61,7 +61,7 @@ internal sealed class WindowState : IDisposable
         _columns = string.Join(", ", Columns.Select(c => c.Name));
         session.Execute($"CREATE TABLE {WindowSql.State} AS {SqlText.EmptySelect(Columns)}");
         _appends = [.. plan.Partials.Select(sql => session.Prepare(Append($"({sql})", "0", StatementValues.Fourth)))];
-        _clear = session.Prepare($"TRUNCATE {WindowSql.State}");
+        _scratch = new ScratchTable(session, WindowSql.State);
         _forget = session.Prepare($"DELETE FROM {WindowSql.State} WHERE {_sql.LastCompleteAt} <= {StatementValues.First}");
         _countKeys = session.Prepare($"SELECT count(*) FROM (SELECT DISTINCT {string.Join(", ", _plan.Keys.Append(_plan.Pane))} FROM {_sql.Open})");
         _shuffled = new ShuffleReader(session, _plan, window, _sql,
@@ -337,7 +337,7 @@ internal sealed class WindowState : IDisposable
     /// <summary>Takes all rows away.</summary>
     public void Clear()
     {
-        _clear.Run(CancellationToken.None);
+        _scratch.Clear();
         _sql.HasLate = false;
         Rows = _mergedRows = 0;
         Deliver();
@@ -345,7 +345,8 @@ internal sealed class WindowState : IDisposable
 
     public void Dispose()
     {
-        foreach (var statement in (PreparedSql[])[.. _appends, _delta, _clear, _forget, _countKeys]) statement.Dispose();
+        foreach (var statement in (PreparedSql[])[.. _appends, _delta, _forget, _countKeys]) statement.Dispose();
+        _scratch.Dispose();
         _shuffled.Dispose();
     }
 

@@ -5,7 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Streams;
 
 /// <summary>An engine that input partitions use in turn, with its folder.</summary>
-internal sealed record SenderTask(StreamTask Task, TaskFolder Folder, long OpenedAt) : IDisposable
+internal sealed record SenderTask(StreamTask Task, TaskFolder Folder) : IDisposable
 {
     public long ReturnedAt { get; set; }
 
@@ -20,9 +20,6 @@ internal sealed record SenderTask(StreamTask Task, TaskFolder Folder, long Opene
 internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
 {
     private static readonly TimeSpan s_spareTimeout = TimeSpan.FromSeconds(10);
-
-    // The rows that an engine has deleted still take memory.
-    private static readonly TimeSpan s_maxAge = TimeSpan.FromMinutes(10);
 
     private readonly ConditionalWeakTable<ActiveStream, Pool> _pools = [];
 
@@ -51,12 +48,6 @@ internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
         /// <summary>Takes back an engine without rows.</summary>
         public void Return(SenderTask task)
         {
-            if (time.GetElapsedTime(task.OpenedAt) > s_maxAge)
-            {
-                Discard(task);
-                return;
-            }
-
             task.ReturnedAt = time.GetTimestamp();
             lock (_idle) _idle.Add(task);
             _turns.Release();
@@ -109,7 +100,7 @@ internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
             try
             {
                 var options = new StreamTaskOptions { Folder = folder.Path, IsPartial = true, MemoryLimitBytes = memory.Limit() };
-                return new SenderTask(StreamTask.Open(query, options), folder, time.GetTimestamp());
+                return new SenderTask(StreamTask.Open(query, options), folder);
             }
             catch
             {
