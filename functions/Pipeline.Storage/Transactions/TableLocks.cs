@@ -70,27 +70,24 @@ internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionSt
     }
 
     /// <summary>Publishes the commit of a transaction that has decided so, unless somebody has done that.</summary>
-    /// <exception cref="StorageException">Another engine, which knows no locks, has removed files that the commit replaces.</exception>
-    public async Task PublishAsync(TransactionRecord record, SquashedCommit commit, CancellationToken ct)
+    /// <returns>False if it is lost, because another engine, which knows no locks, has removed files that it replaces.</returns>
+    public async Task<bool> PublishAsync(TransactionRecord record, SquashedCommit commit, CancellationToken ct)
     {
         while (await log.FindHeadAsync(commit.Table.Name, ct) is { } table && table.Metadata.Id == commit.Table.Id)
         {
             var since = await log.ActionsSinceAsync(table, commit.Table.Version, ct);
-            if (since is null || since.Any(action => action.CommitInfo?.TxnId == record.Id)) return;
+            if (since is null || since.Any(action => action.CommitInfo?.TxnId == record.Id)) break;
             if (IsLock(table) && await OwnerOfAsync(table, ct) != record.Id)
             {
                 await WaitAsync(table.Dataset, ct);
                 continue;
             }
 
-            if (!commit.Replaced.TrueForAll(table.Files.ContainsKey))
-            {
-                throw new StorageException($"Another engine has rewritten files of '{table.Dataset}' during the COMMIT. "
-                    + "The transaction's changes to that table are lost, and those to its other tables stand. Repeat the lost ones.");
-            }
-
-            if (await TryPublishAsync(record, commit, table, ct)) return;
+            if (!commit.Replaced.TrueForAll(table.Files.ContainsKey)) return false;
+            if (await TryPublishAsync(record, commit, table, ct)) break;
         }
+
+        return true;
     }
 
     // Who finds a lock may lack the right to write the table, and what it reads must not pass its policies on to that.

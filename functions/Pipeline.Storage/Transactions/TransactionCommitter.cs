@@ -22,11 +22,11 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             commits.AddRange(checks.Select(check => check.Commit));
             // From here on, a client that goes away must not leave tables locked.
             record = await DecideAsync(record, checks, CancellationToken.None);
-            await FinishAsync(record, commits, CancellationToken.None);
+            await FinishAsync(record, commits, warnings, CancellationToken.None);
         }
         catch (Exception e) when (tracker.HasCommitted && AfterCommit.IsOutage(e))
         {
-            warnings.Add(e is StorageException { MayHeal: false } ? e.Message : AfterCommit.Warning("transaction", e));
+            warnings.Add(AfterCommit.Warning("transaction", e));
         }
         catch (StorageException e) when (e is IncompatibleColumnsException or { Code: ErrorCodes.WriteConflict })
         {
@@ -41,7 +41,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
     public async Task RecoverAsync(TransactionRecord record, CancellationToken ct)
     {
         var commits = await Concurrent.SelectAsync(record.Tables, table => _locks.ReadAsync(record, table.Name, ct), ct);
-        await FinishAsync(record, [.. commits.OfType<SquashedCommit>()], ct);
+        await FinishAsync(record, [.. commits.OfType<SquashedCommit>()], warnings: [], ct);
     }
 
     private async Task<List<ConflictCheck>> CheckAsync(TransactionRecord record, CancellationToken ct)
@@ -81,10 +81,15 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         return record;
     }
 
-    private async Task FinishAsync(TransactionRecord record, List<SquashedCommit> commits, CancellationToken ct)
+    private async Task FinishAsync(TransactionRecord record, List<SquashedCommit> commits, List<string> warnings, CancellationToken ct)
     {
-        if (record.State == TransactionState.Committed)
-            await Task.WhenAll(commits.Select(commit => _locks.PublishAsync(record, commit, ct)));
+        foreach (var commit in record.State == TransactionState.Committed ? commits : [])
+        {
+            if (await _locks.PublishAsync(record, commit, ct)) continue;
+            warnings.Add($"Another engine has rewritten files of '{commit.Table.Name}' during the COMMIT. "
+                + "The transaction's changes to that table are lost, and those to its other tables stand. Repeat the lost ones.");
+        }
+
         await _records.DeleteAsync(record, ct);
         foreach (var commit in commits)
         {
