@@ -71,7 +71,9 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
         if (insert is { IsByName: false, Query: ValuesQuery { HasClauses: false } list })
         {
             var expressions = Expressions(seesTarget: false);
-            var rows = list.Rows.Select(row => Row(expressions.Translate(row), types, insert.Columns.Count == 0));
+            var rows = list.Rows.Select(row => Row(
+                expressions.Translate([.. row.Select((value, i) => WithoutPadding(value, types.ElementAtOrDefault(i)))]), types,
+                insert.Columns.Count == 0));
             return $"VALUES {string.Join(", ", rows)}";
         }
 
@@ -81,6 +83,11 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
         var projection = new Projection(query);
         return projection.Select(Assign(projection.Values, types));
     }
+
+    // N'…' is a char, which loses its trailing spaces when it becomes text.
+    private static Expr WithoutPadding(Expr value, SqlType? column) =>
+        column?.Kind == Kind.Text && value is CastExpr(UntypedLiteral({ } text), { Name: "bpchar", Modifiers: [], Dimensions: 0 })
+            ? new UntypedLiteral(text.TrimEnd(' ')) : value;
 
     // Without a list of columns, those after the last value get their defaults.
     private string Row(List<Value> values, List<SqlType> types, bool mayBeShort)

@@ -45,12 +45,13 @@ internal sealed class Casts(TranslationContext context)
         return typed.ConvertAll(value => To(value, common.Kind == Kind.Unknown ? SqlType.Text : common));
     }
 
-    /// <summary>Converts a value for a column. Whatever could change it is left to the lossless cast of every write.</summary>
+    /// <summary>Converts a value for a column. A number is rounded; other changes are left to the lossless cast of every write.</summary>
     public Value Assign(Value value, SqlType column)
     {
         if (value is { IsNull: true, Parameter: 0 }) return Value.Null(SqlType.Unknown);
         var isExact = column.Kind == Kind.Text || (value.Type.IsDateOrTimestamp && column.IsDateOrTimestamp);
         var assigned = isExact ? To(value, column.Base) : Resolve(value, column);
+        if (assigned.Type.IsNumber && column.IsNumber && IsRounded(assigned, column)) return To(assigned, column);
         // A long VALUES list is planned fastest with plain strings.
         var isPlain = assigned.Type.IsDateOrTimestamp && assigned.Kind == column.Kind && !context.DefinesColumns;
         return isPlain && assigned.Constant is { } text ? Value.Literal(text, SqlType.Text) : assigned;
@@ -63,6 +64,14 @@ internal sealed class Casts(TranslationContext context)
         var unified = Unify(elements);
         var type = unified.Count == 0 ? typeIfEmpty : unified[0].Type;
         return type.Kind == Kind.Unresolved ? new Value($"[{string.Join(", ", unified)}]", type) : Value.Array(unified, type);
+    }
+
+    private static bool IsRounded(Value number, SqlType column)
+    {
+        if (!number.Type.IsExact) return number.Kind != column.Kind && column.Kind != Kind.Float8;
+        // A column that was declared without a scale would keep all digits in PostgreSQL, so it rejects those that it cannot keep.
+        if (column.IsExact) return number.Type.Scale > column.Scale && column.DuckDb != SqlType.StoredNumeric.DuckDb;
+        return (number.Constant?.Count(char.IsAsciiDigit) ?? number.Type.Precision) > Numerics.DigitsOf(column);
     }
 
     // Null if PostgreSQL has none; DuckDB may still find one.

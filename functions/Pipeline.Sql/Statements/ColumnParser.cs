@@ -12,6 +12,14 @@ internal sealed class ColumnParser(SqlTokens tokens)
     private static readonly string[] s_unsupportedOptions =
         ["DEFERRABLE", "INITIALLY DEFERRED", "NOT VALID", "NOT ENFORCED", "NULLS NOT DISTINCT", "USING INDEX"];
 
+    private static readonly string[] s_foreignKeyOptions =
+    [
+        "ON DELETE", "ON UPDATE", "MATCH SIMPLE", "MATCH FULL", "DEFERRABLE", "NOT DEFERRABLE", "INITIALLY DEFERRED", "INITIALLY IMMEDIATE",
+        "NOT VALID", "NOT ENFORCED",
+    ];
+
+    private static readonly string[] s_referentialActions = ["NO ACTION", "RESTRICT", "CASCADE", "SET NULL", "SET DEFAULT"];
+
     private static readonly string[] s_options =
     [
         ",", "NOT NULL", "DEFAULT", "REFERENCES", "COMMENT", "GENERATED", "AS", "COLLATE", "USING", .. s_tableConstraints, .. s_identities,
@@ -86,8 +94,8 @@ internal sealed class ColumnParser(SqlTokens tokens)
     {
         if (tokens.At("REFERENCES") || tokens.At("FOREIGN KEY"))
         {
-            throw tokens.Unsupported("A foreign key", "A commit covers one table, so nothing could enforce it. Remove it, and give the "
-                + "job that writes the table a check such as 'customer_id references customers (id)'.");
+            ReadForeignKey(name, column);
+            return;
         }
 
         if (tokens.At("EXCLUDE")) throw tokens.Unsupported("An exclusion constraint", "Use UNIQUE, or a check step in a workflow.");
@@ -111,6 +119,30 @@ internal sealed class ColumnParser(SqlTokens tokens)
         tokens.Accept("NOT DEFERRABLE");
         tokens.Accept("INITIALLY IMMEDIATE");
         RejectOptions();
+    }
+
+    private void ReadForeignKey(string? name, string? column)
+    {
+        if (column is null) tokens.Expect("FOREIGN KEY");
+        var columns = column is null ? tokens.List(tokens.ColumnName) : [column];
+        tokens.Expect("REFERENCES");
+        // It is no table of the statement: nothing reads it.
+        var references = SqlText.Name(tokens.Name("a table"));
+        while (tokens.Accept(".")) references += $".{SqlText.Name(tokens.Name("a table"))}";
+        if (tokens.At("("))
+        {
+            var others = tokens.List(tokens.ColumnName);
+            if (others.Count != columns.Count) throw tokens.Error("A foreign key must reference as many columns as it has.");
+            references += $" ({string.Join(", ", others.Select(SqlText.Name))})";
+        }
+
+        while (Array.Find(s_foreignKeyOptions, tokens.Accept) is { } option)
+        {
+            if (!option.StartsWith("ON ", StringComparison.Ordinal)) continue;
+            references += $" {option} {Array.Find(s_referentialActions, tokens.Accept) ?? throw tokens.Unexpected("an action")}";
+        }
+
+        Edits.Add(new AddForeignKey(name, columns, references));
     }
 
     private string? ConstraintName() => tokens.Accept("CONSTRAINT") ? tokens.Name("the constraint's name") : null;

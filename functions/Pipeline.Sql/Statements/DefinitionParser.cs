@@ -90,7 +90,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
     private void RejectTableOptions()
     {
         if (tokens.At("ON COMMIT"))
-            throw tokens.Unsupported($"ON COMMIT {tokens.Peek(2)}", "Each statement commits. Drop the table when you are done with it.");
+            throw tokens.Unsupported($"ON COMMIT {tokens.Peek(2)}", "Drop the table when you are done with it.");
         if (tokens.At("PARTITION"))
             throw tokens.Unsupported($"PARTITION {tokens.Peek(1)}", "Write PARTITIONED BY (columns): each value gets a partition.");
         if (tokens.Peek() is "INHERITS" or "TABLESPACE" or "WITH" or "TBLPROPERTIES" or "LOCATION")
@@ -185,7 +185,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         return new CatalogStatement(target, action) { IsConditional = ifExists, Behavior = Behavior(tokens) };
     }
 
-    // Its options concern sequences and foreign keys, of which there are none.
+    // Its options concern sequences, of which there are none, and foreign keys, which are not enforced.
     private CatalogStatement Truncate()
     {
         tokens.Accept("ONLY");

@@ -5,6 +5,7 @@ namespace Pipeline.Sql;
 /// <summary>A change to the constraints, defaults or comments of a table, as CREATE TABLE, ALTER TABLE or COMMENT ON writes it.</summary>
 [JsonDerivedType(typeof(AddKey), "addKey")]
 [JsonDerivedType(typeof(AddCheck), "addCheck")]
+[JsonDerivedType(typeof(AddForeignKey), "addForeignKey")]
 [JsonDerivedType(typeof(DropConstraint), "dropConstraint")]
 [JsonDerivedType(typeof(SetNotNull), "setNotNull")]
 [JsonDerivedType(typeof(SetDefault), "setDefault")]
@@ -22,6 +23,12 @@ internal sealed record AddKey(string? Name, IReadOnlyList<string> Columns, bool 
 /// <param name="Name">The constraint's name; null for a generated one.</param>
 /// <param name="Condition">What must not be false for any row.</param>
 internal sealed record AddCheck(string? Name, string Condition) : TableEdit;
+
+/// <summary>FOREIGN KEY or REFERENCES.</summary>
+/// <param name="Name">The constraint's name; null for a generated one.</param>
+/// <param name="Columns">Its columns.</param>
+/// <param name="References">The other table, its columns and the actions, as SQL.</param>
+internal sealed record AddForeignKey(string? Name, IReadOnlyList<string> Columns, string References) : TableEdit;
 
 /// <summary>DROP CONSTRAINT.</summary>
 internal sealed record DropConstraint(string Name, bool IfExists) : TableEdit;

@@ -61,9 +61,12 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
         var checks = _constraints.Checks.ToArray();
         foreach (var (index, check) in _constraints.Checks.Index().Where(check => check.Item.Reads(column)))
             checks[index] = await BindAsync(check.Name, await StoredExpression.RenameAsync(check.Condition, column, changed.Name, ct), ct);
-        var keys = _constraints.Keys.Select(key =>
-            key with { Columns = [.. key.Columns.Select(own => NameScope.Same(own, column) ? changed.Name : own)] });
-        _constraints = new TableConstraints([.. keys], checks);
+        _constraints = new TableConstraints([.. _constraints.Keys.Select(key => key with { Columns = Renamed(key) })], checks)
+        {
+            ForeignKeys = _constraints.ForeignKeys?.Select(key => key with { Columns = Renamed(key) }).ToList(),
+        };
+
+        List<string> Renamed(TableConstraint key) => [.. key.Columns.Select(own => NameScope.Same(own, column) ? changed.Name : own)];
     }
 
     private async Task ApplyAsync(TableEdit edit, CancellationToken ct)
@@ -77,6 +80,9 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
                 var bound = await BindAsync("", check.Condition, ct);
                 var name = NewName(check.Name, bound.Columns is [var only] ? $"{only}_check" : "check");
                 _constraints = _constraints with { Checks = [.. _constraints.Checks, bound with { Name = name }] };
+                break;
+            case AddForeignKey key:
+                Add(key);
                 break;
             case DropConstraint drop:
                 Drop(drop);
@@ -108,6 +114,14 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
         _constraints = _constraints with { Keys = [.. _constraints.Keys, new KeyConstraint(name, columns, key.IsPrimary)] };
         if (!key.IsPrimary) return;
         foreach (var column in columns) _columns[column] = _columns[column] with { IsNotNull = true };
+    }
+
+    private void Add(AddForeignKey key)
+    {
+        var columns = key.Columns.Select(name => Column(name).Name).ToList();
+        var added = new ForeignKeyConstraint(NewName(key.Name, $"{string.Join('_', columns)}_fkey"), columns, key.References);
+        _constraints = _constraints with { ForeignKeys = [.. _constraints.ForeignKeys ?? [], added] };
+        Notices.Add($"The foreign key '{added.Name}' is recorded, but not enforced: no write checks it, and no change cascades.");
     }
 
     private void Drop(DropConstraint drop)

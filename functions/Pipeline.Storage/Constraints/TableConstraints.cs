@@ -36,6 +36,16 @@ internal sealed record CheckConstraint(string Name, IReadOnlyList<string> Column
     public override string ToSql() => $"CHECK ({Condition})";
 }
 
+/// <summary>FOREIGN KEY. It is only recorded: no write checks it, or runs its actions.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Columns">Its columns.</param>
+/// <param name="References">The other table, its columns and the actions, as SQL.</param>
+internal sealed record ForeignKeyConstraint(string Name, IReadOnlyList<string> Columns, string References) : TableConstraint(Name, Columns)
+{
+    public override string ToSql() =>
+        $"FOREIGN KEY ({string.Join(", ", Columns.Select(SqlText.Name))}) REFERENCES {References} NOT ENFORCED";
+}
+
 /// <summary>
 /// The keys and checks that statements have given a table. A check is also a Delta constraint if it can be. For the rest, the table has a
 /// writer feature that no other engine knows: they read the table, but do not write what they could not check.
@@ -65,12 +75,19 @@ internal sealed record TableConstraints(IReadOnlyList<KeyConstraint> Keys, IRead
 
     public static TableConstraints None { get; } = new([], []);
 
+    /// <summary>Null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ForeignKeyConstraint>? ForeignKeys { get; init => field = value is [] ? null : value; }
+
     [JsonIgnore]
-    public IEnumerable<TableConstraint> All => Keys.Concat<TableConstraint>(Checks);
+    public IEnumerable<TableConstraint> Enforced => Keys.Concat<TableConstraint>(Checks);
+
+    [JsonIgnore]
+    public IEnumerable<TableConstraint> All => Enforced.Concat(ForeignKeys ?? []);
 
     /// <summary>Those that other engines cannot enforce.</summary>
     [JsonIgnore]
-    public IEnumerable<TableConstraint> Exclusive => All.Where(constraint => constraint is not CheckConstraint { Portable: not null });
+    public IEnumerable<TableConstraint> Exclusive => Enforced.Where(constraint => constraint is not CheckConstraint { Portable: not null });
 
     /// <summary>Those of a table, without the checks that another engine has dropped or replaced.</summary>
     /// <exception cref="DeltaException">The property is corrupt.</exception>
@@ -84,7 +101,10 @@ internal sealed record TableConstraints(IReadOnlyList<KeyConstraint> Keys, IRead
     }
 
     public TableConstraints Without(Func<TableConstraint, bool> isDropped) =>
-        new([.. Keys.Where(key => !isDropped(key))], [.. Checks.Where(check => !isDropped(check))]);
+        new([.. Keys.Where(key => !isDropped(key))], [.. Checks.Where(check => !isDropped(check))])
+        {
+            ForeignKeys = ForeignKeys?.Where(key => !isDropped(key)).ToList(),
+        };
 
     /// <summary>Those that an earlier state of the table did not have.</summary>
     public TableConstraints Except(TableConstraints earlier)

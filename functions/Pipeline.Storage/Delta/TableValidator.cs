@@ -37,7 +37,7 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
         var partitionBy = change.PartitionBy ?? before.Metadata.PartitionColumns;
         var rules = columns.SelectMany(ColumnRules.Of).ToList();
         var constraints = change.Definition?.Constraints ?? TableConstraints.Of(before);
-        if (rules.Count == 0 && !constraints.All.Any()) return;
+        if (rules.Count == 0 && !constraints.Enforced.Any()) return;
         var after =
             new TableSchema(Table, [.. columns.Select(c => new ColumnSchema(c.Name, c.SqlType))]) { PartitionColumns = partitionBy };
         var validator = new ConstraintValidator(catalog, before, after);

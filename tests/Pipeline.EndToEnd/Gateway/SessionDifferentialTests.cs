@@ -43,6 +43,34 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
         }
     }
 
+    [Fact]
+    public async Task Assignments_AndTheFormsOfDumps_StorePostgresValues()
+    {
+        var schema = $"s{Guid.NewGuid():n}"[..12];
+        await using var postgres = await ScratchPostgres.CreateAsync();
+        await using var ours = await site.OpenPostgresAsync("operator");
+        string[] statements =
+        [
+            $"create schema {schema}; set search_path = {schema}; create table towns (name varchar(9) primary key)",
+            "insert into towns values (N'Leeds'), (N'York ')",
+            "create table t (price numeric(10, 2), n int, r real, d float8, town text references towns on delete no action not deferrable)",
+            "insert into t values (19.995, 2.5, 7.69999981, 0.12345678901234567891, 'York'), ('-0.005', 2.5::float8, 16777217, 1.5, null)",
+            "update t set price = price * 1.1, n = n * 1.5, r = r * 1.1",
+            "insert into t select avg(price), avg(n), avg(d), avg(n), min(town) from t",
+            "insert into t (price) values (1.005::float8), (2.01 / 2)",
+            "alter table only t add constraint again foreign key (town) references towns (name) on update cascade",
+            "alter table t drop constraint t_town_fkey; alter table t rename town to city",
+        ];
+
+        foreach (var sql in statements) Assert.True(await CompareAsync(postgres.Connection, ours, sql));
+
+        Assert.True(await CompareAsync(postgres.Connection, ours, "select * from t left join towns on name = city order by 1"));
+        Assert.False(await CompareAsync(postgres.Connection, ours, "insert into t (price) values (99999999.995)"));
+        Assert.Contains(
+            """CONSTRAINT "again" FOREIGN KEY ("city") REFERENCES "towns" ("name") ON UPDATE CASCADE NOT ENFORCED""",
+            await ours.TextAsync("show create table t"), StringComparison.Ordinal);
+    }
+
     private static string Write(Random random)
     {
         var (table, other) = random.Next(2) == 0 ? ("a", "b") : ("b", "a");

@@ -19,7 +19,8 @@ public sealed class DialectSite : IAsyncLifetime, IDisposable
     {
         await Gateway.InitializeAsync();
         await using var connection = await OpenPipelineAsync();
-        await connection.ExecuteAsync(SqlGrammar.Read("tables.sql"));
+        // One by one, so that each statement is a version of its table.
+        foreach (var sql in SqlGrammar.Read("tables.sql").Split(';')) await connection.ExecuteAsync(sql);
     }
 
     public Task<NpgsqlConnection> OpenPipelineAsync() => Gateway.OpenPostgresAsync("submitter");

@@ -64,7 +64,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     [InlineData("insert into t select idd, v from t", "(line 1, column 22)")]
     [InlineData("insert into t values (1, 'a') on conflict do nothing", "Use MERGE INTO")]
     [InlineData("create table t as select 1", "already exists")]
-    [InlineData("create table u (id int references t)", "foreign key is not supported")]
+    [InlineData("create table u (id int references t (a, b))", "as many columns as it has")]
     [InlineData("create table u partitioned by (day) as select 1 as a, 2 as b", "no column 'day'")]
     [InlineData("create table \"../u\" as select 1", "/query: ")]
     [InlineData("merge into t using t s on true when matched then delete when matched and true then delete", "never applies")]
