@@ -1,5 +1,3 @@
-using Pipeline.Storage;
-
 namespace Pipeline.Streams;
 
 /// <summary>A state was written for another plan of its query, so it cannot continue.</summary>

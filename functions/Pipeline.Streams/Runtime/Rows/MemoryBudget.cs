@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Configuration;
 using Pipeline.Sql;
-using Pipeline.Storage;
 
 namespace Pipeline.Streams;
 

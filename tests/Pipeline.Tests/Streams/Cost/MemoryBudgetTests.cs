@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Pipeline.Client;
 using Pipeline.Streams;
 
 namespace Pipeline.Tests.Streams.Cost;

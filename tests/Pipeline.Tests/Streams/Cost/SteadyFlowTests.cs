@@ -10,12 +10,13 @@ public sealed class SteadyFlowTests : IAsyncLifetime
 {
     private const string Totals = "select k, count(*) as n, sum(v) as total from s group by k";
 
-    private readonly LiveViewBed _live = new();
     private int _sent;
 
-    public Task InitializeAsync() => _live.DefineSourceAsync();
+    private LiveViewBed Live { get; } = new();
 
-    public async Task DisposeAsync() => await _live.DisposeAsync();
+    public Task InitializeAsync() => Live.DefineSourceAsync();
+
+    public async Task DisposeAsync() => await Live.DisposeAsync();
 
     [Theory]
     [InlineData(null, 4_000)]
@@ -23,10 +24,10 @@ public sealed class SteadyFlowTests : IAsyncLifetime
     public async Task View_At100EventsASecond_WritesLittle_AndHasItsRowsWithinTenSeconds(string? key, int maxWritesAnHour)
     {
         const int Seconds = 48;
-        await _live.DefineViewAsync("v", Totals, key);
+        await Live.DefineViewAsync("v", Totals, key);
         await RunAsync(seconds: 24);
         var writes = 0;
-        _live.Bed.Store.After = call => Task.FromResult(Interlocked.Add(ref writes, call.Operation == StoreOperation.Write ? 1 : 0));
+        Live.Bed.Store.After = call => Task.FromResult(Interlocked.Add(ref writes, call.Operation == StoreOperation.Write ? 1 : 0));
 
         for (var second = 0; second < Seconds; second++)
         {
@@ -35,26 +36,26 @@ public sealed class SteadyFlowTests : IAsyncLifetime
         }
 
         Assert.InRange(writes * 3600 / Seconds, 1, maxWritesAnHour);
-        for (var second = 0; second < 20; second++) await _live.RunSecondAsync();
+        for (var second = 0; second < 20; second++) await Live.RunSecondAsync();
         Assert.Equal(_sent, await CountAsync());
-        Assert.All((await _live.Host.StateAsync("v")).Partitions, partition => Assert.Equal(0, partition.Pending));
+        Assert.All((await Live.Host.StateAsync("v")).Partitions, partition => Assert.Equal(0, partition.Pending));
     }
 
     [Fact]
     public async Task Messages_ThatTheShuffleHeldWhenItDied_AreReadAgain_WithoutAnotherEvent()
     {
-        await _live.DefineViewAsync("v", Totals);
+        await Live.DefineViewAsync("v", Totals);
         await RunAsync(seconds: 12);
         var before = await CountAsync();
-        _live.Bed.Time.Advance(TimeSpan.FromSeconds(8));
+        Live.Bed.Time.Advance(TimeSpan.FromSeconds(8));
         Send();
-        await _live.DeliverAfterAsync(TimeSpan.Zero);
-        await _live.Host.TickAsync();
-        await _live.ShuffleAsync(maxMessages: 3);
+        await Live.DeliverAfterAsync(TimeSpan.Zero);
+        await Live.Host.TickAsync();
+        await Live.ShuffleAsync(maxMessages: 3);
         Assert.Equal(before, await CountAsync());
 
-        await _live.KillAsync();
-        for (var second = 0; second < 20; second++) await _live.RunSecondAsync();
+        await Live.KillAsync();
+        for (var second = 0; second < 20; second++) await Live.RunSecondAsync();
 
         Assert.Equal(_sent, await CountAsync());
     }
@@ -63,19 +64,19 @@ public sealed class SteadyFlowTests : IAsyncLifetime
     public async Task Change_OfOneKey_RewritesASmallPartOfAKeyedView()
     {
         var (keys, maxBytes) = TestTier.IsLong ? (1_000_000, 400_000) : (100_000, 120_000);
-        await _live.DefineViewAsync("v", Totals, key: "k");
+        await Live.DefineViewAsync("v", Totals, key: "k");
         foreach (var (partition, chunk) in Enumerable.Range(0, keys).Chunk(1_000).Index())
-            _live.Bed.Hubs.Append("trades", partition % 4, $"[{string.Join(',', chunk.Select(i => $$"""{"k":"{{KeyOf(i)}}","v":1}"""))}]");
-        await _live.FlushAsync("v");
+            Live.Bed.Hubs.Append("trades", partition % 4, $"[{string.Join(',', chunk.Select(i => $$"""{"k":"{{KeyOf(i)}}","v":1}"""))}]");
+        await Live.FlushAsync("v");
         // The first change in a partition splits its file.
         await ChangeAsync(first: 0, count: 12);
-        var before = _live.Files("datasets", "v").Sum(file => file.Length);
+        var before = Live.Files("datasets", "v").Sum(file => file.Length);
 
         await ChangeAsync(first: 12, count: 8);
 
-        Assert.InRange((_live.Files("datasets", "v").Sum(file => file.Length) - before) / 8, 1, maxBytes);
-        Assert.Equal(0, await _live.Host.Get<DatasetCompactor>().PlanAsync("v", "0123456789ab", new CompactionOptions(), default));
-        var counts = (await _live.ReadAsync("v", "n")).CountBy(n => n).ToDictionary();
+        Assert.InRange((Live.Files("datasets", "v").Sum(file => file.Length) - before) / 8, 1, maxBytes);
+        Assert.Equal(0, await Live.Host.Get<DatasetCompactor>().PlanAsync("v", "0123456789ab", new CompactionOptions(), default));
+        var counts = (await Live.ReadAsync("v", "n")).CountBy(n => n).ToDictionary();
         Assert.Equal(new Dictionary<string, int> { ["1"] = keys - 20, ["2"] = 20 }, counts);
     }
 
@@ -85,19 +86,19 @@ public sealed class SteadyFlowTests : IAsyncLifetime
     public async Task View_AfterAWeek_RetainsNoMoreThanAfterTwoDays(string? key)
     {
         var stepsADay = TestTier.Count(24, 240);
-        await _live.DefineViewAsync("v", Totals, key);
+        await Live.DefineViewAsync("v", Totals, key);
         var days = new List<(int Tombstones, int Files, long Bytes, int Log, long State)>();
         for (var step = 1; step <= 7 * stepsADay; step++)
         {
-            _live.Send(step, KeyOf(_sent++ % 20), 1);
-            await _live.DeliverAfterAsync(TimeSpan.FromDays(1) / stepsADay);
-            await _live.TickAsync();
-            if (step % (stepsADay / 24) == 0) await _live.Host.Get<DatasetCompactor>().FinishAsync("v", "0123456789ab", default);
+            Live.Send(step, KeyOf(_sent++ % 20), 1);
+            await Live.DeliverAfterAsync(TimeSpan.FromDays(1) / stepsADay);
+            await Live.TickAsync();
+            if (step % (stepsADay / 24) == 0) await Live.Host.Get<DatasetCompactor>().FinishAsync("v", "0123456789ab", default);
             if (step % stepsADay > 0) continue;
-            var files = _live.Files("datasets", "v").ToLookup(file => file.Directory!.Name == "_delta_log");
+            var files = Live.Files("datasets", "v").ToLookup(file => file.Directory!.Name == "_delta_log");
             days.Add((
-                (await _live.TableAsync("v")).Removed.Count, files[false].Count(), files[false].Sum(file => file.Length),
-                files[true].Count(), _live.Files("stream-state").Sum(file => file.Length)));
+                (await Live.TableAsync("v")).Removed.Count, files[false].Count(), files[false].Sum(file => file.Length),
+                files[true].Count(), Live.Files("stream-state").Sum(file => file.Length)));
         }
 
         var (early, last) = (days[1], days[^1]);
@@ -106,7 +107,7 @@ public sealed class SteadyFlowTests : IAsyncLifetime
         Assert.InRange(last.Bytes, 1, 2 * early.Bytes);
         Assert.InRange(last.Log, 1, Math.Max(2 * early.Log, 250));
         Assert.InRange(last.State, 1, 2 << 20);
-        await _live.FlushAsync("v");
+        await Live.FlushAsync("v");
         Assert.Equal(_sent, await CountAsync());
     }
 
@@ -114,22 +115,22 @@ public sealed class SteadyFlowTests : IAsyncLifetime
 
     private void Send()
     {
-        for (var i = 0; i < 25; i++, _sent++) _live.Send(_sent, KeyOf(_sent * 7 % 1_000), _sent);
+        for (var i = 0; i < 25; i++, _sent++) Live.Send(_sent, KeyOf(_sent * 7 % 1_000), _sent);
     }
 
     private async Task RunAsync(int seconds)
     {
-        for (var second = 0; second < seconds; second++) await _live.RunSecondAsync(Send);
+        for (var second = 0; second < seconds; second++) await Live.RunSecondAsync(Send);
     }
 
-    private async Task<int> CountAsync() => (await _live.ReadAsync("v", "n")).Sum(n => int.Parse(n, CultureInfo.InvariantCulture));
+    private async Task<int> CountAsync() => (await Live.ReadAsync("v", "n")).Sum(n => int.Parse(n, CultureInfo.InvariantCulture));
 
     private async Task ChangeAsync(int first, int count)
     {
         foreach (var number in Enumerable.Range(first, count))
         {
-            _live.Send(0, KeyOf(number), 1);
-            await _live.FlushAsync("v");
+            Live.Send(0, KeyOf(number), 1);
+            await Live.FlushAsync("v");
         }
     }
 }
