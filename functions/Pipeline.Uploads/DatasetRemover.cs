@@ -6,7 +6,7 @@ namespace Pipeline.Uploads;
 /// <summary>Deletes datasets and their files.</summary>
 public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, TableCommitter tables)
 {
-    /// <summary>Deletes a dataset. Jobs that read it fail, and say so.</summary>
+    /// <summary>Deletes a dataset, and all that was dropped under its name. Jobs that read it fail, and say so.</summary>
     /// <exception cref="NotFoundException">There is none.</exception>
     public async Task RemoveAsync(string dataset, CancellationToken cancellationToken)
     {
@@ -14,7 +14,8 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
         var isHidden = false;
         try
         {
-            if (!await tables.DeleteAsync(dataset, _ => true, cancellationToken, () => isHidden = true))
+            var existed = await tables.DeleteAsync(dataset, _ => true, cancellationToken, () => isHidden = true);
+            if (!await tables.RecycleBin.PurgeAsync(dataset, cancellationToken) && !existed)
                 throw new NotFoundException("dataset", dataset, "/api/datasets");
         }
         catch (Exception e) when (isHidden && AfterCommit.IsOutage(e))

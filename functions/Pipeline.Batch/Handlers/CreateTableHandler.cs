@@ -14,7 +14,7 @@ internal sealed class CreateTableHandler(CreateStatement create) : RelationHandl
         new("CREATE OR REPLACE TABLE t AS FROM s", "Creates or replaces a table with the rows of a query.", Pages.Statements),
     ];
 
-    public override TransactionMode TransactionMode => _create.OrReplace ? TransactionMode.Outside : TransactionMode.Reads;
+    public override TransactionMode TransactionMode => _create.Timing is null ? TransactionMode.Stages : TransactionMode.Outside;
 
     public override string CommandOf(BatchSpec spec) => _create.OrReplace ? "CREATE OR REPLACE TABLE" : "CREATE TABLE";
 

@@ -18,8 +18,9 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
         new("COMMENT ON TABLE t IS 'Orders'", "Describes a table, a view or a column.", Pages.Tables),
         new("TRUNCATE t", "Deletes all rows.", Pages.Statements),
         new("OPTIMIZE t", "Merges small files, and sorts a clustered table.", Pages.Statements),
-        new("DROP TABLE t", "Deletes a table with its history.", Pages.Tables),
-        new("DROP MATERIALIZED VIEW v", "Deletes a materialized view with its history.", Pages.Views),
+        new("DROP TABLE t", "Drops a table, which UNDROP can bring back.", Pages.Tables),
+        new("DROP TABLE t PURGE", "Deletes a table with its history at once.", Pages.Tables),
+        new("DROP MATERIALIZED VIEW v", "Drops a materialized view.", Pages.Views),
         new("DROP SOURCE clicks", "Drops a source. DROP SINK drops a sink.", Pages.Streams) { NeedsOperator = true },
     ];
 
@@ -28,7 +29,8 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
     protected override bool TakesOnlyLatestVersions => true;
 
     public override TransactionMode TransactionMode =>
-        Statement.Action is CatalogAction.Truncate or CatalogAction.DropTable ? TransactionMode.Stages : TransactionMode.Outside;
+        Statement is { Action: CatalogAction.Optimize or CatalogAction.SetTiming } or { Purges: true } or { Stream: not null }
+            ? TransactionMode.Outside : TransactionMode.Stages;
 
     public override string CommandOf(BatchSpec spec)
     {
@@ -41,11 +43,12 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
             CatalogAction.ReplaceView => $"CREATE OR REPLACE {Keywords}",
             _ => Statement.Drops ? $"DROP {Keywords}" : $"ALTER {Keywords}",
         };
+        if (Statement.Purges) command += " PURGE";
         return Statement.Behavior == DropBehavior.Cascade ? $"{command} CASCADE" : command;
     }
 
     public override string? WhyOperator(BatchSpec spec) =>
-        Statement.Deletes && !SchemaNames.IsTemporary(spec.Output!.Dataset) ? DroppedRelation.NeedsOperator : null;
+        Statement.Purges ? "PURGE cannot be undone, so it needs the operator role." : null;
 
     public override DataUse UseOf(BatchSpec spec, DataUse use)
     {
@@ -64,7 +67,7 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
             .PlanAsync(await BindAsync(lowering, job, ct), lowering.IsForJob, ct);
         var command = await WithStoredColumnAsync(lowering, checkedCommand, ct);
         var planned = new PlannedStatement(Statement.Operation) { Command = command };
-        if (lowering.IsForJob && command is not null) planned = await DependentViews.PlanAsync(planned, lowering.Datasets, ct);
+        if (lowering.IsForJob && command is not null) planned = await DependentViews.PlanAsync(planned, lowering, ct);
         return WithoutQuery(job, planned);
     }
 

@@ -21,7 +21,8 @@ internal sealed class SchemaHandler(SchemaStatement statement) : WriteHandler(st
     public override string CommandOf(BatchSpec spec) => $"{_statement.Operation} {_statement.Schema}";
 
     public override string? WhyOperator(BatchSpec spec) =>
-        _statement.Cascades && !SchemaNames.IsTemporary(_statement.Schema) ? DroppedRelation.NeedsOperator : null;
+        _statement.Cascades && !SchemaNames.IsTemporary(_statement.Schema)
+            ? "Dropping a schema with its tables needs the operator role." : null;
 
     public override DataUse UseOf(BatchSpec spec, DataUse use) => use with { IsPrivate = true };
 

@@ -31,6 +31,7 @@ internal abstract class StatementHandler
         CreateStatement create => new CreateTableHandler(create),
         ViewStatement view => new MaterializedViewHandler(view),
         CatalogStatement { IsDefinition: true, Stream: not null } create => new StreamHandler(create),
+        CatalogStatement { Action: CatalogAction.UndropTable or CatalogAction.UndropView } undrop => new UndropHandler(undrop),
         CatalogStatement definition => new DefinitionHandler(definition),
         SchemaStatement schema => new SchemaHandler(schema),
         AccessStatement access => new GrantHandler(access),

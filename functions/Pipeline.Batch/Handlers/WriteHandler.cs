@@ -40,7 +40,7 @@ internal abstract class RelationHandler(WriteStatement statement) : WriteHandler
     {
         var dataset = spec.Output!.Dataset;
         var name = SchemaNames.IsTemporary(dataset) ? SchemaNames.WithoutPrefix(dataset) : dataset;
-        return $"{CommandOf(spec).Replace(" CASCADE", "", StringComparison.Ordinal)} {name}";
+        return string.Join(' ', CommandOf(spec).Split(' ').Except(["CASCADE", "PURGE"]).Append(name));
     }
 
     /// <summary>How it writes to the dataset behind its target.</summary>
@@ -86,6 +86,7 @@ internal abstract class RelationHandler(WriteStatement statement) : WriteHandler
     private string? SchemaFault(BatchSpec spec, string dataset)
     {
         if (InformationSchema.Contains(dataset)) return $"{SchemaNames.Information} is read-only.";
+        if (RecycleBin.Contains(dataset)) return "That name is reserved for dropped tables. To bring one back, write UNDROP TABLE.";
         var isTemporary = SchemaNames.IsTemporary(dataset);
         return _statement.IsTemporary && !isTemporary
             ? "A temporary table or view has no schema and no entry in 'tables'. Remove that."

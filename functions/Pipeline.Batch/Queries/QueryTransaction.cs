@@ -77,8 +77,9 @@ internal sealed class QueryTransaction : IDisposable
     public async Task<(string Id, string Kind)> SubmitAsync(
         BatchSpec spec, DataUse use, Func<Task> check, Func<string?, Task<(string Id, string Kind)>> submit, CancellationToken ct)
     {
-        var mode = await ModeOfAsync(spec, ct);
-        if (await FindObstacleAsync(spec, use, mode, ct) is { } table)
+        var rules = new StagingRules(_publisher, _record);
+        var mode = await rules.ModeOfAsync(spec, use, ct);
+        if (mode == TransactionMode.Outside && rules.FindObstacle(spec, use) is { } table)
         {
             // A client commits because of this error, which it should not do for a statement that fails anyway.
             await check();
@@ -110,21 +111,6 @@ internal sealed class QueryTransaction : IDisposable
     }
 
     public void Dispose() => _scope?.Dispose();
-
-    // Views are not staged, so neither is a drop that takes some with it.
-    private async Task<TransactionMode> ModeOfAsync(BatchSpec spec, CancellationToken ct) =>
-        spec is { Statement: CatalogStatement { Behavior: DropBehavior.Cascade }, Output.Dataset: var name }
-        && (await ViewDependencies.FindAsync(_publisher.Datasets.Relations, name, [name], ct)).Count > 0
-            ? TransactionMode.Outside : spec.Handler.TransactionMode;
-
-    private async Task<string?> FindObstacleAsync(BatchSpec spec, DataUse use, TransactionMode mode, CancellationToken ct)
-    {
-        if (mode == TransactionMode.Outside)
-            return use.InputDatasets.Concat(use.OutputDatasets).FirstOrDefault(name => _record.Find(name) is not null);
-        // The name of a dropped table is free only after the commit.
-        return spec is { Statement: CreateStatement, Output.Dataset: var created } && _record.Find(created) is not null
-            && await _publisher.Datasets.Log.FindAsync(created, ct) is null ? created : null;
-    }
 
     private Task CommitAsync(IDataPolicy policy, CancellationToken ct) => AuditScope.RunAsync(async () =>
     {

@@ -64,8 +64,10 @@ internal sealed class CatalogCommands(
         if (part is not null && statement.Drops) await Operators.EnsureAsync(StreamLowering.NeedsOperator, ct);
         if (relation is StoredDefinition stored) return await Views.PlanAsync(command, stored.View, ct);
         if (statement.IsDefinition) return command;
+        if (kind is null && statement is { IsConditional: true, Purges: true }) return command;
         if (kind is null && statement is { IsConditional: true, Column: null } or { IfTargetExists: true }) return null;
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
+        if (statement.Drops || statement.Renames) await new Ownership(datasets, tables).EnsureMayRemoveAsync(relation, ct);
         if (table is null) return command;
         if (statement.Renames) await CheckRenameAsync(table, statement.NewName!, ct);
         else if (statement is { Column: not null } or { ClusterBy: not null } or { Edits: not null }) await ChangeAsync(command, table, ct);
@@ -83,7 +85,7 @@ internal sealed class CatalogCommands(
     public async Task DropDependentsAsync(PlannedStatement planned, CancellationToken ct)
     {
         await StopStreamsAsync(planned, ct);
-        foreach (var dependent in planned.Cascaded ?? []) await dependent.DeleteAsync(tables, ct);
+        foreach (var dependent in planned.Cascaded ?? []) await DropAsync(dependent, planned.Command?.Statement.Purges == true, null, ct);
     }
 
     /// <summary>Runs a command.</summary>
@@ -96,7 +98,10 @@ internal sealed class CatalogCommands(
         switch (command)
         {
             case { Statement.Drops: true }:
-                await new DroppedRelation(statement.Target, command.TableId).DeleteAsync(tables, ct, CommitTracker.MarkCommitted);
+                await DropAsync(new DroppedRelation(statement.Target, command.TableId), statement.Purges, CommitTracker.MarkCommitted, ct);
+                return nothing;
+            case { Statement.Renames: true } when TransactionScope.IsStaging:
+                await tables.Transactions.Relations.RenameAsync(statement.Target, statement.NewName!, ct);
                 return nothing;
             case { Statement.Action: CatalogAction.SetTiming }:
                 return nothing with { Version = command.Version };
@@ -113,9 +118,16 @@ internal sealed class CatalogCommands(
         }
     }
 
+    private async Task DropAsync(DroppedRelation relation, bool purges, Action? onHidden, CancellationToken ct)
+    {
+        if (purges) await tables.RecycleBin.PurgeAsync(relation.Name, ct);
+        await (purges ? relation.DeleteAsync(tables, ct, onHidden) : relation.DropAsync(datasets, tables, ct, onHidden));
+    }
+
     private async Task CheckRenameAsync(DeltaSnapshot table, string name, CancellationToken ct)
     {
         await Rename.CheckAsync(table, name, ct);
+        await datasets.Access.EnsureMayTakeNameAsync(DataUse.Dataset(name), ct);
         var schedules = new TableSchedules(datasets);
         if (await schedules.FindAsync(table, ct) is not null)
             await schedules.EnsureNameIsFreeAsync(name, isView: Relation.Of(table) is RefreshedView, ct);

@@ -8,13 +8,25 @@ namespace Pipeline.Batch;
 /// <param name="TableId">The id that it had when the statement was planned; null without a log.</param>
 internal sealed record DroppedRelation(string Name, string? TableId)
 {
-    public const string NeedsOperator = "Dropping or renaming a dataset deletes its history, so it needs the operator role.";
-
     public static DroppedRelation Of(Relation relation) => new(relation.Name, relation.Table?.Metadata.Id);
 
     /// <summary>Deletes it. A late attempt must not delete what has been created under that name since.</summary>
     public Task DeleteAsync(TableCommitter tables, CancellationToken ct, Action? onHidden = null) =>
-        tables.DeleteAsync(Name, table => table?.IsDeleted == true || table?.Metadata.Id == TableId, ct, onHidden);
+        tables.DeleteAsync(Name, IsMeant, ct, onHidden);
+
+    /// <summary>The same, but it is retained for UNDROP. In a transaction, the COMMIT does that.</summary>
+    public async Task DropAsync(DatasetCatalog datasets, TableCommitter tables, CancellationToken ct, Action? onHidden = null)
+    {
+        var isRetained = !TransactionScope.IsStaging && Of(await datasets.Relations.FindOrUnreadableAsync(Name, ct)) == this;
+        var (retained, warnings) = isRetained ? await tables.RecycleBin.RetainAsync(Name, ct) : (null, []);
+        ReadWarnings.Add(warnings);
+        DeltaSnapshot? last = null;
+        await tables.DeleteAsync(Name, table => IsMeant(last = table), ct, onHidden);
+        if (last?.Metadata.Id == TableId && last?.Version > retained)
+            ReadWarnings.Add([$"'{Name}' was written while it was dropped. UNDROP brings it back without those writes."]);
+    }
+
+    private bool IsMeant(DeltaSnapshot? table) => table?.IsDeleted == true || table?.Metadata.Id == TableId;
 }
 
 /// <summary>Decides what happens to the views that read what a statement drops or renames. Views find their sources by name.</summary>
@@ -24,12 +36,12 @@ internal static class DependentViews
 
     /// <summary>The statement with the views that it drops, or with a warning that names those that it breaks.</summary>
     /// <exception cref="StorageException">It has RESTRICT, and there are some.</exception>
-    public static async Task<PlannedStatement> PlanAsync(PlannedStatement planned, DatasetCatalog datasets, CancellationToken ct)
+    public static async Task<PlannedStatement> PlanAsync(PlannedStatement planned, QueryLowering lowering, CancellationToken ct)
     {
         var statement = planned.Command!.Statement;
         var column = statement.Action is CatalogAction.DropColumn or CatalogAction.RenameColumn ? statement.Column : null;
         if (!statement.Drops && !statement.Renames && column is null) return planned;
-        var views = await ViewDependencies.FindAsync(datasets.Relations, statement.Target, [statement.Target], ct);
+        var views = await ViewDependencies.FindAsync(lowering.Datasets.Relations, statement.Target, [statement.Target], ct);
         if (column is not null) views.RemoveAll(view => !SqlTokens.Mentions(view.View!.Query, column));
         if (views.Count == 0) return planned;
         var names = Names(views);
@@ -37,7 +49,12 @@ internal static class DependentViews
         // A stream would go on, or stop with an alarm, where a view only fails when it is read.
         if (statement.Behavior == DropBehavior.Warn && views.TrueForAll(view => view.View!.Stream is null))
             return planned with { Notices = [$"These views read {subject}, and fail while nothing has that name: {names}."] };
-        if (statement.Behavior == DropBehavior.Cascade && column is null) return Cascade(planned, views);
+        if (statement.Behavior == DropBehavior.Cascade && column is null)
+        {
+            foreach (var view in views) await new Ownership(lowering.Datasets, lowering.Tables).EnsureMayRemoveAsync(view, ct);
+            return Cascade(planned, views);
+        }
+
         var undone = statement.NewName is null ? "dropped" : "renamed";
         var remedy = statement.Drops ? "Drop them first, or write CASCADE to drop them too." : "Replace or drop them first.";
         throw new StorageException($"Nothing was {undone}, because these views read {subject}: {names}. {remedy}")

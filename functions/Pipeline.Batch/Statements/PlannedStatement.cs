@@ -23,6 +23,10 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedFlush? Flush { get; init; }
 
+    /// <summary>For an UNDROP, what is done.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlannedUndrop? Undrop { get; init; }
+
     /// <summary>For a statement about grants, what is done.</summary>
     public AccessStatement? Access { get; init; }
 

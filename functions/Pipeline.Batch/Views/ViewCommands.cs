@@ -20,7 +20,7 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
                 return command with { View = stored with { Query = command.View!.Query, Tables = command.View.Tables } };
             case { Renames: true, NewName: { } name }:
                 if (await datasets.Names.ResolveAsync(name, ct) is { } taken) throw TableRename.Taken(taken);
-                await datasets.Access.EnsureMayAlterAsync(DataUse.Dataset(name), ct); // Its grants would replace those of that name.
+                await datasets.Access.EnsureMayTakeNameAsync(DataUse.Dataset(name), ct);
                 await PlainViews.EnsureNoCycleAsync(name, stored.Tables.Values, datasets, [], ct);
                 return command with { View = stored };
             default:
@@ -33,7 +33,11 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
     public async Task RunAsync(CatalogStatement statement, ViewDefinition view, CancellationToken ct)
     {
         var name = statement.Target;
-        if (statement.Renames)
+        if (TransactionScope.IsStaging)
+        {
+            await tables.Transactions.Relations.DefineViewAsync(name, statement.Edits is [SetComment edit] ? With(view, edit) : view, ct);
+        }
+        else if (statement.Renames)
         {
             await RenameAsync(name, statement.NewName!, view, ct);
         }

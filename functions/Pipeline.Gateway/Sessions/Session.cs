@@ -61,10 +61,17 @@ internal sealed class Session(QueryApi api, SessionSettings settings, Action<str
     public async Task<string> WriteAsync(SqlTokenList sql, CancellationToken ct)
     {
         EnsureWritable(sql.Word(0));
+        if (api.HasTransactions && AlterActions.Split(sql.ToString()) is { Count: > 1 } actions)
+        {
+            Transaction.HasMoreStatements = true;
+            foreach (var action in actions) await WriteAsync(SqlTokenList.Split(action)[0], ct);
+            return "ALTER TABLE";
+        }
+
         var text = await ForAppAsync(sql, ct);
         Catalog.Invalidate();
         api.HasTemporaryTables |= StatementKinds.CreatesTemporary(sql) || settings.SearchPath.Contains("pg_temp");
-        var lasts = sql.Word(0) is not ("ANALYZE" or "ANALYSE") && !(api.HasTransactions && StatementKinds.HasTemporaryKeyword(sql));
+        var lasts = !StatementKinds.HasNoEffect(sql) && !(api.HasTransactions && StatementKinds.HasTemporaryKeyword(sql));
         var counts = await Transaction.WriteAsync(text, lasts, ct);
         return StatementKinds.TagOf(sql, counts, settings.IsPostgres);
     }

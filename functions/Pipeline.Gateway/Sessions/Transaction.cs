@@ -193,7 +193,7 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
     // A driver rolls back after an error, and then reports only what the rollback raised.
     private PgException CannotUndo(int statements)
     {
-        var reason = api.HasTransactions ? "Only changes to rows and DROP TABLE are staged" : "Each statement commits by itself";
+        var reason = api.HasTransactions ? "Only changes to tables and plain views are staged" : "Each statement commits by itself";
         var message = $"ROLLBACK cannot undo changes: {Committed(statements)} already. "
             + $"{reason}. To go back, use 'pipeline datasets restore'.";
         if (_firstError is null) return PgException.Unsupported(message);

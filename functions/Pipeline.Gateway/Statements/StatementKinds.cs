@@ -23,6 +23,9 @@ internal static class StatementKinds
     public static bool StoresExpressions(SqlTokenList sql) =>
         sql.Word(0) is "CREATE" or "ALTER" && (ObjectOf(sql) != "TABLE" || !IsCreateAs(sql));
 
+    /// <summary>Whether the app only checks it, and warns that it has no effect.</summary>
+    public static bool HasNoEffect(SqlTokenList sql) => sql.Word(0) is "ANALYZE" or "ANALYSE" || sql.Word(1) == "INDEX";
+
     public static bool DefinesPlainView(SqlTokenList sql) => sql.Word(0) == "CREATE" && ObjectOf(sql) == "VIEW";
 
     /// <summary>The command tag of a statement that the app has run as a job.</summary>
@@ -35,7 +38,7 @@ internal static class StatementKinds
             "INSERT" => $"INSERT 0 {rows}",
             "UPDATE" or "DELETE" or "MERGE" or "COPY" => $"{verb} {rows}",
             "CREATE" when isPostgres && ObjectOf(sql) == "TABLE" && IsCreateAs(sql) => $"SELECT {rows}",
-            "CREATE" or "ALTER" or "DROP" or "REFRESH" => $"{verb} {ObjectOf(sql)}".TrimEnd(),
+            "CREATE" or "ALTER" or "DROP" or "UNDROP" or "REFRESH" => $"{verb} {ObjectOf(sql)}".TrimEnd(),
             "TRUNCATE" => "TRUNCATE TABLE",
             "ANALYSE" => "ANALYZE",
             _ => verb,
@@ -51,7 +54,7 @@ internal static class StatementKinds
     private static string? VerbOf(SqlTokenList sql) => sql.Word(0) switch
     {
         ("INSERT" or "UPDATE" or "DELETE" or "MERGE" or "CREATE" or "ALTER" or "DROP" or "TRUNCATE" or "REFRESH" or "OPTIMIZE" or "COPY"
-            or "COMMENT" or "ANALYZE" or "ANALYSE" or "VACUUM" or "GRANT" or "REVOKE") and var verb => verb,
+            or "COMMENT" or "ANALYZE" or "ANALYSE" or "VACUUM" or "GRANT" or "REVOKE" or "UNDROP") and var verb => verb,
         "WITH" => new SqlTokens(sql.ToString()).FirstOf("SELECT", "FROM", "INSERT", "UPDATE", "DELETE", "MERGE")
             is not ("SELECT" or "FROM") and var verb ? verb : null,
         _ => null,

@@ -103,6 +103,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     private async Task<AccessNode> DatasetAsync(AccessNode node, string name)
     {
         if (NameScope.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)) return node;
+        if (RecycleBin.Contains(name)) return node with { IsPrivate = true, HasUnknownSources = true };
         node = await _relations.FindAsync(name, ct) switch
         {
             { Table: { } table } => await TableAsync(node, table),
@@ -177,7 +178,8 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         return node with
         {
             Creator = owner,
-            IsPrivate = IsPrivate(use),
+            // Others cannot see the sources that its transaction has given its tables.
+            IsPrivate = IsPrivate(use) || (rules.HasGrants && TransactionScope.IsJob(id)),
             Sources = [.. use.Subjects.Where(subject => subject != DataUse.Result(id)).Select(subject => new SourceRef(
                 subject, Since: submission?.At ?? default, ReadBy: submission?.Hidden.Contains(subject) == true ? owner!.Name : null))],
         };

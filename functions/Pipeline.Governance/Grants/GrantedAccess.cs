@@ -116,6 +116,19 @@ internal sealed class GrantedAccess(
         return null;
     }, ct));
 
+    public override async Task EnsureMayTakeNameAsync(string subject, CancellationToken ct)
+    {
+        if (await StartAsync(ct) is { } check && check.Rules.On(subject) != AccessList.Open) await EnsureMayAlterAsync(subject, ct);
+    }
+
+    public override async Task<bool> ManagesAsync(string subject, CancellationToken ct, string? creator = null)
+    {
+        if (await AccessContext.FindUserAsync(ct) is not { IsOperator: false } user) return true;
+        var check = CheckFor(user, await grants.ReadAsync(ct), ct);
+        var node = await check.Graph.GetAsync(subject);
+        return check.PrivilegeOn(creator is null ? node : node with { Creator = new Identity(creator) }) == Privilege.All;
+    }
+
     public override async Task EnsureOwnsAsync(string what, string? owner, CancellationToken ct) =>
         Enforce(await StartAsync(ct) is { } check ? DenialOfOthers(check, what, owner) : null);
 
@@ -154,14 +167,13 @@ internal sealed class GrantedAccess(
 
     public override Task BeforeRemoveUserAsync(string user, CancellationToken ct) => grants.ChangeAsync(async rules =>
     {
-        if (rules is { Objects.Count: 0, Groups.Count: 0, Copies.Count: 0 }) return rules;
         // The name of a creator stays in what they have created, so the end of that ownership is recorded here.
-        foreach (var subject in rules.HasGrants ? await documents.ListCreatedByAsync(new Identity(user), ct) : [])
+        foreach (var subject in await documents.ListCreatedByAsync(new Identity(user), ct))
         {
             if (rules.On(subject) is { Owner: null } list) rules = rules.With(subject, list with { Owner = new Identity(user) });
         }
 
-        return rules.Without(user);
+        return rules is { Objects.Count: 0, Groups.Count: 0, Copies.Count: 0 } ? rules : rules.Without(user);
     }, ct);
 
     public override async Task<IReadOnlyList<string>> CheckAsync(AccessStatement statement, CancellationToken ct) =>

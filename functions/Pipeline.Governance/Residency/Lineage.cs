@@ -14,7 +14,7 @@ internal sealed class Lineage(IObjectStore store, IEnumerable<IDataUses> rooms)
     public async Task<DerivationGraph> ReadAsync(CancellationToken cancellationToken)
     {
         using var log = new DeltaLog(store, TimeProvider.System) { IgnoresTransactions = true };
-        var graph = new DerivationGraph(new DatasetGraph(await new RelationCatalog(store, log).ListAsync("", cancellationToken)));
+        var graph = new DerivationGraph(new DatasetGraph(await new RelationCatalog(store, log).ListWithDroppedAsync(cancellationToken)));
         foreach (var room in rooms)
         {
             var uses = await ReadAllAsync(room.Container, "", (path, token) => ReadUseAsync(room, path, token), cancellationToken);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Sql;
 
 /// <summary>
@@ -34,15 +36,15 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
     /// <summary>Whether an ALTER does nothing if its target is missing.</summary>
     public bool IfTargetExists { get; init; }
 
+    /// <summary>Whether a DROP retains nothing for UNDROP, and deletes what was dropped under the name before.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Purges { get; init; }
+
     /// <summary>Whether it drops its target.</summary>
     public bool Drops => Action is CatalogAction.DropTable or CatalogAction.DropView or CatalogAction.DropMaterializedView;
 
     /// <summary>Whether it gives its target the <see cref="NewName"/>.</summary>
     public bool Renames => Action is CatalogAction.RenameTable or CatalogAction.RenameView or CatalogAction.RenameMaterializedView;
-
-    /// <summary>Whether it may delete a dataset together with its history.</summary>
-    public bool Deletes => (Drops || Renames)
-        && (Action is not (CatalogAction.DropView or CatalogAction.RenameView) || Behavior == DropBehavior.Cascade);
 
     /// <summary>Whether it defines a view.</summary>
     public bool IsDefinition => Action is CatalogAction.CreateView or CatalogAction.ReplaceView;
@@ -68,6 +70,7 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
         CatalogAction.CreateView or CatalogAction.ReplaceView => "CREATE VIEW",
         CatalogAction.ClusterBy => "CLUSTER BY",
         CatalogAction.Optimize => "OPTIMIZE",
+        CatalogAction.UndropTable or CatalogAction.UndropView => "UNDROP",
         _ => "DELETE",
     };
 }
@@ -93,6 +96,8 @@ internal enum CatalogAction
     Redefine = 15,
     Comment = 16,
     SetTiming = 17,
+    UndropTable = 18,
+    UndropView = 19,
 }
 
 /// <summary>What happens if views read what is dropped. Plans store these numbers.</summary>

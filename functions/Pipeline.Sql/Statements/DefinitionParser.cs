@@ -19,6 +19,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         if (tokens.Accept("DROP MATERIALIZED VIEW")) return Drop(CatalogAction.DropMaterializedView);
         if (tokens.Accept("DROP SOURCE")) return Drop(CatalogAction.DropView) with { Stream = new StreamPart(StreamPartKind.Source) };
         if (tokens.Accept("DROP SINK")) return Drop(CatalogAction.DropView) with { Stream = new StreamPart(StreamPartKind.ViewSink) };
+        if (tokens.Accept("UNDROP")) return Undrop();
         if (tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE")) return Truncate();
         if (tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE")) return Optimize();
         return CreateMaterializedView() ?? Create() ?? Schema() ?? CommentParser.Statement(tokens) ?? new IndexParser(tokens).Statement();
@@ -182,7 +183,14 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var ifExists = tokens.Accept("IF EXISTS");
         var target = tokens.TableName();
         RejectList("DROP");
-        return new CatalogStatement(target, action) { IsConditional = ifExists, Behavior = Behavior(tokens) };
+        return new CatalogStatement(target, action) { IsConditional = ifExists, Behavior = Behavior(tokens), Purges = tokens.Accept("PURGE") };
+    }
+
+    private CatalogStatement Undrop()
+    {
+        var isTable = tokens.Accept("TABLE") || tokens.Accept("MATERIALIZED VIEW");
+        if (!isTable && !tokens.Accept("VIEW")) throw tokens.Unexpected("TABLE, VIEW or MATERIALIZED VIEW");
+        return new CatalogStatement(tokens.TableName(TableRole.Created), isTable ? CatalogAction.UndropTable : CatalogAction.UndropView);
     }
 
     // Its options concern sequences, of which there are none, and foreign keys, which are not enforced.

@@ -40,6 +40,7 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
     {
         if (!ObjectName.IsSegment(name)) return false;
         var probe = await (relations?.ProbeAsync(name, ct) ?? RelationProbe.ReadAsync(store, name, ct));
+        if (probe.IsVacant) return false;
         return probe.HasLog || probe.ViewFile is not null
             || (probe.HasObjects && await OnceAsync(name, nameof(IsTakenByFilesAsync), () => IsTakenByFilesAsync(name, ct)));
     }

@@ -31,12 +31,12 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
     private readonly IObjectStore _store = datasets.Store;
     private readonly RelationCatalog _relations = datasets.Relations.ForStatement();
 
-    /// <summary>The folders that the user may read, by name, without temporary tables.</summary>
+    /// <summary>The folders that the user may read, by name, without temporary and dropped tables.</summary>
     public async Task<List<DatasetSummary>> ListAsync(CancellationToken ct) => await DescribeAsync(await ListNamesAsync(ct), ct);
 
     /// <summary>The same for one name.</summary>
     public async Task<List<DatasetSummary>> FindAsync(string name, CancellationToken ct) =>
-        ObjectName.IsSegment(name) && !SchemaNames.IsTemporary(name) ? await DescribeAsync([name], ct) : [];
+        ObjectName.IsSegment(name) && IsListed(name) ? await DescribeAsync([name], ct) : [];
 
     /// <summary>The sentence that follows the error for an unknown name.</summary>
     public async Task<string> SuggestAsync(string unknown, CancellationToken ct)
@@ -67,13 +67,15 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
         return nearest;
     }
 
+    private static bool IsListed(string name) => !SchemaNames.IsTemporary(name) && !RecycleBin.Contains(name);
+
     private static string SuccessMarkerOf(string name) => $"{name}/{DatasetFolders.SuccessMarker}";
 
     private static IReadOnlyList<string> PartitionColumnsOf(string path) =>
         [.. path.Split('/')[1..^1].Where(HivePartition.IsPartition).Select(folder => folder[..folder.IndexOf('=')])];
 
     private async Task<List<string>> ListNamesAsync(CancellationToken ct) =>
-        (await _store.ListFoldersAsync(DatasetFolders.Container, "", ct)).FindAll(name => !SchemaNames.IsTemporary(name));
+        (await _store.ListFoldersAsync(DatasetFolders.Container, "", ct)).FindAll(IsListed);
 
     private async Task<DatasetSummary> DescribeAsync(string name, CancellationToken ct)
     {

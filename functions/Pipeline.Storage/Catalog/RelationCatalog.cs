@@ -126,6 +126,10 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     public async Task<List<Relation>> ListAsync(string prefix, CancellationToken ct) =>
         await ListAsync(await ListNamesAsync(prefix, ct), ct);
 
+    /// <summary>All relations, with those in the <see cref="RecycleBin"/>.</summary>
+    public async Task<List<Relation>> ListWithDroppedAsync(CancellationToken ct) =>
+        await ListAsync((await store.ListFoldersAsync(DatasetFolders.Container, "", ct)).FindAll(IsName), ct);
+
     /// <summary>The relations among some names.</summary>
     public async Task<List<Relation>> ListAsync(IReadOnlyList<string> names, CancellationToken ct)
     {
@@ -145,7 +149,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     /// <summary>The folders whose names start with a prefix and can be those of relations.</summary>
     public Task<List<string>> ListNamesAsync(string prefix, CancellationToken ct) => OnceAsync(prefix, nameof(ListNamesAsync), async () =>
-        (await store.ListFoldersAsync(DatasetFolders.Container, prefix, ct)).FindAll(IsName));
+        (await store.ListFoldersAsync(DatasetFolders.Container, prefix, ct)).FindAll(name => IsName(name) && !RecycleBin.Contains(name)));
 
     /// <summary>Makes a statement resolve a name again, after it has changed that itself.</summary>
     public void Evict(string name)
@@ -159,8 +163,26 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     private static bool IsName(string name) => ObjectName.IsSegment(name) && !ConnectedName.Is(name);
 
-    private async Task<RelationProbe> ProbeObjectsAsync(string name, CancellationToken ct) =>
-        await log.ProbeAsync(name, ct) is { } cached ? RelationProbe.Of(cached) : await RelationProbe.ReadAsync(store, name, ct);
+    private async Task<RelationProbe> ProbeObjectsAsync(string name, CancellationToken ct)
+    {
+        var probe = await ProbeStoredAsync(name, ct);
+        var effect = TransactionScope.Current is null ? StagedEffect.Changes : await log.Staged.EffectOnAsync(name, ct);
+        if (effect == StagedEffect.Changes || log.IgnoresTransactions) return probe;
+        var staged = new ObjectInfo(DatasetFolders.Container, ViewFiles.PathOf(name), 0, "", default);
+        return probe with { ViewFile = effect == StagedEffect.CreatesView ? staged : null, IsVacant = effect == StagedEffect.Drops };
+    }
+
+    private async Task<RelationProbe> ProbeStoredAsync(string name, CancellationToken ct)
+    {
+        if (await log.ProbeAsync(name, ct) is not { } cached) return await RelationProbe.ReadAsync(store, name, ct);
+        if (!cached.Snapshot.IsDeleted && !TableLocks.IsLock(cached.Snapshot)) return RelationProbe.Of(cached);
+
+        // A view has a log while a transaction changes it.
+        var view = await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
+        var isVacant = view is null && cached.Next is null && NameReservations.HolderOf(cached.Snapshot) is { } holder
+            && await log.Transactions.FindAsync(holder, ct) is { State: not TransactionState.Committed };
+        return RelationProbe.Of(cached) with { ViewFile = view, IsVacant = isVacant };
+    }
 
     private async Task<Relation> ReadAsync(string name, CancellationToken ct)
     {
@@ -168,9 +190,13 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
         var probe = await statement.ProbeAsync(name, ct);
         var last = await statement.FindLastVersionAsync(name, ct);
         if (last is { IsDeleted: false }) return Relation.Of(last);
+        if (last is { IsStaged: true })
+            return StagedViews.Of(last.Metadata) is { } staged ? new StoredDefinition(name, staged) : new MissingRelation(name);
         // A view that is being dropped has a log that says so, and exists until its file is gone.
         if ((last is not null || probe.ViewFile is not null) && await ViewFiles.FindAsync(store, name, ct) is { } view)
             return new StoredDefinition(name, view);
+        // A transaction may just have put a table in the place of a view.
+        if ((last is not null || probe.ViewFile is not null) && await log.FindAsync(name, ct) is { } table) return Relation.Of(table);
         return last is null && probe.HasObjects ? new PlainFolder(name) : new MissingRelation(name);
     }
 

@@ -9,6 +9,9 @@ internal sealed record RelationProbe(bool HasLog, ObjectInfo? ViewFile, bool Has
     /// <summary>For a table that this instance has cached, whether it has newer commits.</summary>
     public LogProbe? Cached { get; private init; }
 
+    /// <summary>Whether the name is known to be free although it has a log, because of a transaction.</summary>
+    public bool IsVacant { get; init; }
+
     /// <summary>Identifies the version of a table or a view; null if only reading it would tell.</summary>
     public string? Version => HasLog ? Cached?.Version : ViewFile?.ETag;
 

@@ -20,6 +20,12 @@ internal sealed class RenamedLog(IObjectStore store, DeltaLog log, DeltaSnapshot
     // After so many commits, the last one is written again, or the rename would be taken for dead.
     private const int CommitsPerRenewal = 256;
 
+    /// <summary>The name of the last commit in the table's history.</summary>
+    public string Operation { get; init; } = "CLONE";
+
+    /// <summary>The metadata of the transaction's reservation that holds the name; null if the rename claims it.</summary>
+    public DeltaMetadata? Reservation { get; init; }
+
     private long Last => table.Version + 1;
 
     /// <summary>The path that the new log has for a file. Such a name counts only once a log has it.</summary>
@@ -42,15 +48,27 @@ internal sealed class RenamedLog(IObjectStore store, DeltaLog log, DeltaSnapshot
     /// <exception cref="StorageException">Another attempt or another writer has interfered.</exception>
     public async Task<DeltaSnapshot> WriteAsync(CancellationToken ct)
     {
-        await TryWriteAsync(Last, Hiding(), WriteCondition.IfAbsent, ct);
-        if (await FindHidingAsync(Last, ct) is { } hiding)
-        {
-            hiding = await WriteHistoryAsync(hiding, ct);
-            await ReplaceAsync(hiding, await PublishingAsync(ct), ct);
-        }
-
+        if (await WriteHiddenAsync(ct) is { } hiding) await ReplaceAsync(hiding, await PublishingAsync(ct), ct);
         log.Forget(name);
         return await log.FindAsync(name, ct) is { } copy && copy.Transactions.ContainsKey(mark.AppId) ? copy : throw Interrupted();
+    }
+
+    /// <summary>Writes the history, and returns the last commit, which still hides it; null if that has been replaced.</summary>
+    public async Task<ObjectInfo?> WriteHiddenAsync(CancellationToken ct)
+    {
+        await TryWriteAsync(Last, Hiding(), WriteCondition.IfAbsent, ct);
+        return await FindHidingAsync(Last, ct) is { } hiding ? await WriteHistoryAsync(hiding, ct) : null;
+    }
+
+    /// <summary>The table's metadata under its new name.</summary>
+    public DeltaMetadata NewMetadata()
+    {
+        var metadata = Moved(table.Metadata);
+        var settings = new Dictionary<string, string?>(metadata.Configuration);
+        settings.Remove(TableRules.AutoCommit);
+        // A view's state refers to its files by their old paths, so its next refresh is full.
+        if (ViewState.Of(table) is { } view) settings[ViewState.Setting] = (view with { Version = -1 }).ToJson();
+        return metadata with { Configuration = settings };
     }
 
     // Oldest last: an instance that has cached the claim as the latest version looks for version 1, and must find the claim replaced.
@@ -110,7 +128,7 @@ internal sealed class RenamedLog(IObjectStore store, DeltaLog log, DeltaSnapshot
     // Whoever has recorded a version of the old name must not take this table for it, so it has another id.
     private DeltaMetadata Moved(DeltaMetadata metadata) => metadata with
     {
-        Id = new Guid(Hash(table.Metadata.Id).AsSpan(0, 16)).ToString(),
+        Id = new Guid(Hash($"{name}/{TableLineage.IdOf(table.Metadata)}").AsSpan(0, 16)).ToString(),
         Configuration = new Dictionary<string, string?>(metadata.Configuration)
         {
             [TableLineage.Setting] = TableLineage.AfterRename(table, metadata).ToJson(),
@@ -119,22 +137,18 @@ internal sealed class RenamedLog(IObjectStore store, DeltaLog log, DeltaSnapshot
 
     private async Task<IReadOnlyList<DeltaAction>> PublishingAsync(CancellationToken ct)
     {
-        var metadata = Moved(table.Metadata);
-        var settings = new Dictionary<string, string?>(metadata.Configuration);
-        settings.Remove(TableRules.AutoCommit);
-        // A view's state refers to its files by their old paths, so its next refresh is full.
-        if (ViewState.Of(table) is { } view) settings[ViewState.Setting] = (view with { Version = -1 }).ToJson();
-        var info = log.InfoOf(table, "CLONE") with { UserName = (await AccessContext.FindUserAsync(ct))?.Name };
-        return [new() { CommitInfo = info }, new() { MetaData = metadata with { Configuration = settings } }, new() { Txn = mark }];
+        var info = log.InfoOf(table, Operation) with { UserName = (await AccessContext.FindUserAsync(ct))?.Name };
+        return [new() { CommitInfo = info }, new() { MetaData = NewMetadata() }, new() { Txn = mark }];
     }
 
-    private IReadOnlyList<DeltaAction> Hiding() =>
-        [new() { CommitInfo = log.InfoOf(null, "DELETE") }, .. TableDeletion.Actions(), new() { Txn = mark }];
+    private IReadOnlyList<DeltaAction> Hiding() => Reservation is null
+        ? [new() { CommitInfo = log.InfoOf(null, "DELETE") }, .. TableDeletion.Actions(DeletionScope.Folder), new() { Txn = mark }]
+        : [new() { CommitInfo = log.InfoOf(table, "PREPARE") }, new() { Protocol = table.Protocol }, new() { MetaData = Reservation }];
 
     private async Task<ObjectInfo?> FindHidingAsync(long version, CancellationToken ct) =>
         await store.FindAsync(Container, DeltaPath.Commit(name, version), ct) is { } found
         && await log.ReadCommitAsync(name, version, ct) is { } actions
-        && actions.Exists(action => action.Txn?.AppId == mark.AppId)
+        && actions.Exists(action => Reservation is null ? action.Txn?.AppId == mark.AppId : action.MetaData?.Id == Reservation.Id)
         && actions.Exists(action => action.MetaData?.Configuration.ContainsKey(TableRules.Deleted) == true)
             ? found : null;
 

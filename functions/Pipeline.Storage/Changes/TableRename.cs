@@ -6,9 +6,6 @@ namespace Pipeline.Storage;
 /// </summary>
 internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, TableCommitter tables)
 {
-    // Marks the new table as this run's. Unlike a commit's id, it outlives the log's cleanup.
-    private const string AppId = "pipeline.rename/";
-
     /// <summary>Checks that nothing would be lost.</summary>
     /// <exception cref="StorageException">The table cannot be renamed, or the name is taken.</exception>
     public async Task CheckAsync(DeltaSnapshot table, string name, CancellationToken ct)
@@ -17,18 +14,12 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
         await ViewFiles.EnsureIsNoViewAsync(datasets.Relations, name, ct);
         if (await datasets.ExistsAsync(name, ct)) throw Taken(name);
         await datasets.Names.EnsureIsAvailableAsync(name, ct);
-        var logged = table.Files.Keys.Concat(table.Removed.Keys).Select(key => DeltaPath.ToObject(table.Dataset, key.Path)).ToHashSet();
-        var others = store.ListAsync(DatasetFolders.Container, $"{table.Dataset}/", ct).Select(file => file.Path).Where(path =>
-            !logged.Contains(path) && !DatasetFolders.IsHiddenFile(path)
-                && (!DatasetFolders.IsTableFile(path) || DatasetUploads.IsRenamed(path)));
-        var obstacle = !TableRules.IsMaintained(table) || table.Files.Values.Any(file => file.DeletionVector is not null)
-            ? "another program has written it"
-            : await others.FirstOrDefaultAsync(ct) is { } other ? $"'{other}' is not part of the table, and would be lost" : null;
-        if (obstacle is not null)
-        {
-            throw new StorageException($"Cannot rename dataset '{table.Dataset}': {obstacle}. "
-                + "Copy its rows with CREATE TABLE … AS instead.");
-        }
+        if (!TableCopy.IsPossible(table)) throw Impossible("another program has written it");
+        if (await TableCopy.FindForeignFileAsync(store, table, ct) is { } other)
+            throw Impossible($"'{other}' is not part of the table, and would be lost");
+
+        StorageException Impossible(string obstacle) =>
+            new($"Cannot rename dataset '{table.Dataset}': {obstacle}. Copy its rows with CREATE TABLE … AS instead.");
     }
 
     /// <summary>Renames a table, and returns the new one.</summary>
@@ -43,14 +34,14 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
         string dataset, string tableId, string name, string run, Func<DeltaSnapshot, Task> onCopied, CancellationToken ct)
     {
         var copy = await datasets.Log.FindAsync(name, ct);
-        if (copy?.Transactions.ContainsKey(AppId + run) != true)
+        if (!TableCopy.IsOf(copy, run))
         {
             var table = await datasets.Log.FindAsync(dataset, ct);
             copy = await CopyAsync(table?.Metadata.Id == tableId ? table : throw Changed(dataset), name, run, ct);
         }
 
         await onCopied(copy);
-        var copied = copy.Transactions[AppId + run].Version;
+        var copied = copy.Transactions[TableCopy.AppId + run].Version;
         await tables.DeleteAsync(
             dataset, old => old?.IsDeleted == true || (old?.Metadata.Id == tableId && old.Version == copied), ct,
             CommitTracker.MarkCommitted);
@@ -63,55 +54,18 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     {
         // An earlier attempt holds the name already.
         var held = await datasets.Log.FindLastAsync(name, ct);
-        if (held?.Transactions.ContainsKey(AppId + run) != true)
+        if (!TableCopy.IsOf(held, run))
         {
             await CheckAsync(table, name, ct);
-            if (held?.IsDeleted == true) await tables.DeleteAsync(name, other => other?.IsDeleted == true, ct);
+            if (held?.IsDeleted == true) await tables.FinishDeletionAsync(held, ct);
         }
-        else if (held.Transactions[AppId + run].Version != table.Version)
+        else if (held.Transactions[TableCopy.AppId + run].Version != table.Version)
         {
             throw Changed(table.Dataset);
         }
 
         await datasets.Access.BeforeRenameAsync(table.Dataset, name, ct);
-        var copy = new RenamedLog(store, datasets.Log, table, name, new DeltaTransaction { AppId = AppId + run, Version = table.Version });
-        var live = table.Files.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal);
-        var removed = table.Removed.Values.Where(file => !live.Contains(file.Path))
-            .Select(file => new DeltaAdd { Path = file.Path, Size = file.Size ?? -1, Tags = file.Tags });
-        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(table, file, name, copy.PathOf(file.Path), ct), ct);
-        await Concurrent.ForEachAsync(removed, CopyIfRetainedAsync, ct);
-        foreach (var setting in (string[])[DatasetPseudonyms.FileName, DatasetRetention.FileName])
-        {
-            if (await store.FindAsync(DatasetFolders.Container, $"{table.Dataset}/{setting}", ct) is { } file)
-                await ObjectCopies.StreamAsync(store, DatasetFolders.Container, file.Path, $"{name}/{setting}", ct);
-        }
-
-        if (ViewIndex.IsView(table.Metadata)) await new ViewIndex(store).AddViewAsync(name, ct);
-        else await new ViewIndex(store).AddTableAsync(name, ct);
-        if (!await datasets.Names.CreateAsync(name, () => copy.TryClaimAsync(ct), ct)) throw Taken(name);
-        return await copy.WriteAsync(ct);
-
-        async Task CopyIfRetainedAsync(DeltaAdd file)
-        {
-            try
-            {
-                await CopyAsync(table, file, name, copy.PathOf(file.Path), ct);
-            }
-            catch (ObjectNotFoundException)
-            {
-                // It was vacuumed or erased, so its versions cannot be read under either name.
-            }
-        }
-    }
-
-    private async Task CopyAsync(DeltaSnapshot table, DeltaAdd file, string name, string path, CancellationToken ct)
-    {
-        var (source, target) = (DeltaPath.ToObject(table.Dataset, file.Path), DeltaPath.ToObject(name, path));
-        // A copy that is still pending on the server has no bytes.
-        if ((await store.FindAsync(DatasetFolders.Container, target, ct))?.Length != file.Size)
-            await store.CopyAsync(DatasetFolders.Container, source, target, ct);
-        if (FileOrigin.WriterOf(file) is null) return;
-        await store.CopyAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, source), FileOrigin.ListOf(name, target), ct);
+        return await new TableCopy(datasets, table, name, run).CopyAsync(ct);
     }
 
     /// <summary>The error for a new name that is in use.</summary>

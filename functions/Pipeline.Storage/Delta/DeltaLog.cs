@@ -30,7 +30,9 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
 
     public TableLocks Locks => new(store, this, Transactions);
 
-    private StagedLog Staged => LazyInitializer.EnsureInitialized(ref field, () => new StagedLog(store, this, Transactions));
+    public NameReservations Reservations => new(store, this, Transactions);
+
+    public StagedLog Staged => LazyInitializer.EnsureInitialized(ref field, () => new StagedLog(store, this, Transactions));
 
     /// <summary>The latest version of a table; null where a dataset has no log, or is being deleted.</summary>
     /// <exception cref="DeltaException">The table cannot be read.</exception>
@@ -57,7 +59,9 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     {
         var table = await ReadHeadAsync(dataset, probe, ct);
         if (table is null || IgnoresTransactions) return table;
-        if (TableLocks.IsLock(table)) table = await Locks.ResolveAsync(table, ct);
+        if (NameReservations.HolderOf(table) is not null && !NameReservations.IsOwn(table))
+            table = await Locks.ResolveReservationAsync(table, ct);
+        if (table is not null && TableLocks.IsLock(table)) table = await Locks.ResolveAsync(table, ct);
         return table is null || TransactionScope.Current is null ? table : await Staged.ApplyAsync(table, ct);
     }
 
@@ -250,6 +254,9 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         var info = InfoOf(before, operation, id) with { UserName = user?.Name };
         if (before is not null && TransactionScope.IsStaging)
             return await Staged.TryStageAsync(before, [new DeltaAction { CommitInfo = info }, .. actions], ct);
+        // To give a plain folder its log changes nothing that a rollback would have to undo.
+        if (TransactionScope.IsStaging && operation != "CONVERT")
+            return await Staged.TryStageOnVacantAsync(dataset, [new DeltaAction { CommitInfo = info }, .. actions], origin: null, ct);
         if (before is { IsStaged: true }) throw TransactionStore.Conflict(dataset);
         if (before is null || !TableLocks.IsLock(before)) return await TryWriteAsync(dataset, before, info, actions, ct);
         await Locks.WaitAsync(dataset, ct);

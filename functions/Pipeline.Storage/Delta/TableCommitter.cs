@@ -47,6 +47,12 @@ public sealed class TableCommitter(
     /// <summary>Makes the commits of several statements at once.</summary>
     internal Transactions Transactions => field ??= new Transactions(catalog, listing, time) { SettlesFor = SettlesFor };
 
+    /// <summary>Has the tables and views that were dropped.</summary>
+    internal RecycleBin RecycleBin => new(catalog, listing, time, SettlesFor);
+
+    /// <summary>Frees a name whose deletion or reservation was interrupted.</summary>
+    internal Task FinishDeletionAsync(DeltaSnapshot marked, CancellationToken ct) => _deletion.FinishAsync(marked, SettlesFor, ct);
+
     /// <summary>Writes converted copies of data files.</summary>
     internal FileRewriter Rewriter => field ??= new FileRewriter(store, catalog.Footers);
 
@@ -71,11 +77,11 @@ public sealed class TableCommitter(
         for (var attempt = 1; attempt <= Attempts; attempt++)
         {
             var relations = attempt == 1 && resolved is not null ? resolved : catalog.Relations.ForStatement();
-            var before = await relations.FindLastVersionAsync(dataset, ct);
+            var last = await relations.FindLastVersionAsync(dataset, ct);
+            var before = last is not null && StagedLog.IsVacant(last) ? null : last;
             if (before?.IsDeleted == true)
             {
-                _deletion.EnsureIsOver(before);
-                if (await _deletion.MarkAsync(dataset, before, ct) is { } mine) await _deletion.RemoveAsync(mine, SettlesFor, ct);
+                await _deletion.FinishAsync(before, SettlesFor, ct);
                 continue;
             }
 
@@ -86,7 +92,7 @@ public sealed class TableCommitter(
             }
 
             if (before is null) await ViewFiles.EnsureIsNoViewAsync(relations, dataset, ct);
-            var mayBeFolder = before is null && (await relations.ProbeAsync(dataset, ct)).HasObjects;
+            var mayBeFolder = last is null && (await relations.ProbeAsync(dataset, ct)).HasObjects;
             if (mayBeFolder && await listing.ReadFolderAsync(dataset, null, ct) is { Count: > 0 } files)
             {
                 try
@@ -197,16 +203,17 @@ public sealed class TableCommitter(
             }
 
             if (!isMeant(table)) return false;
-            if (table is not null && TransactionScope.IsStaging)
+            if (TransactionScope.IsStaging)
             {
-                if (table.IsDeleted || await _deletion.MarkAsync(dataset, table, ct) is not null) return true;
-                continue;
+                await Transactions.Relations.DropAsync(dataset, ct);
+                return true;
             }
 
             if (table is null && !await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(ct)) return false;
-            if (table?.IsDeleted == true) _deletion.EnsureIsOver(table);
+            if (table?.IsDeleted == true) await _deletion.EnsureIsOverAsync(table, ct);
             if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
-            if (await _deletion.MarkAsync(dataset, table, ct) is not { } mine) continue; // Somebody has just written to it.
+            // Somebody may just have written to it.
+            if (await _deletion.MarkAsync(dataset, table, DeletionScope.Folder, ct) is not { } mine) continue;
             onHidden?.Invoke();
             await _deletion.RemoveAsync(mine, SettlesFor, ct);
             return true;
@@ -277,6 +284,23 @@ public sealed class TableCommitter(
         Path = DeltaPath.FromObject(dataset, file.Path),
         Size = file.Length,
         ModificationTime = file.LastModified.ToUnixTimeMilliseconds(),
+    };
+
+    /// <summary>The action that removes a file.</summary>
+    internal static DeltaAction Removal(DeltaAdd file, bool dataChange, long now) => new()
+    {
+        Remove = new DeltaRemove
+        {
+            Path = file.Path,
+            // A file that is newer than its tombstone was uploaded again, and the store's clock may be ahead.
+            DeletionTimestamp = Math.Max(now, file.ModificationTime),
+            DataChange = dataChange,
+            ExtendedFileMetadata = true,
+            PartitionValues = file.PartitionValues,
+            Size = file.Size,
+            DeletionVector = file.DeletionVector,
+            Tags = file.Tags,
+        },
     };
 
     private async Task<DeltaSnapshot?> TryAsync(
@@ -374,25 +398,7 @@ public sealed class TableCommitter(
     {
         var removed = change.Removed.Select(file => (File: file, change.DataChange))
             .Concat(change.Rewritten.Select(pair => pair.Old).Concat(change.Discarded).Select(file => (File: file, DataChange: false)));
-        foreach (var (file, dataChange) in removed.DistinctBy(remove => remove.File.Key))
-        {
-            yield return new DeltaAction
-            {
-                Remove = new DeltaRemove
-                {
-                    Path = file.Path,
-                    // A file that is newer than its tombstone was uploaded again, and the store's clock may be ahead.
-                    DeletionTimestamp = Math.Max(now, file.ModificationTime),
-                    DataChange = dataChange,
-                    ExtendedFileMetadata = true,
-                    PartitionValues = file.PartitionValues,
-                    Size = file.Size,
-                    DeletionVector = file.DeletionVector,
-                    Tags = file.Tags,
-                },
-            };
-        }
-
+        foreach (var (file, dataChange) in removed.DistinctBy(remove => remove.File.Key)) yield return Removal(file, dataChange, now);
         foreach (var file in change.Added)
             yield return new DeltaAction { Add = file with { DataChange = change.DataChange, Footer = null } };
         foreach (var file in change.Rewritten.SelectMany(pair => pair.New))

@@ -24,6 +24,9 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
 
     private readonly ConcurrentDictionary<string, DateTimeOffset> _nextCleanup = new(StringComparer.Ordinal);
 
+    /// <summary>How long earlier versions are retained by default.</summary>
+    public TimeSpan Retention => retention.Time;
+
     /// <summary>Writes a checkpoint where enough has happened since the last one, and removes the log that nobody needs any more.</summary>
     public async Task CheckpointAsync(DeltaSnapshot table, CancellationToken ct)
     {

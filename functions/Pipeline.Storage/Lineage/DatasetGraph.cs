@@ -35,7 +35,13 @@ internal sealed class DatasetGraph
     /// <summary>What a source is called today; none if it was deleted and its name is free.</summary>
     public IEnumerable<string> Resolve(DataSource source)
     {
-        if (source.Id is { } id && _byId.Contains(id)) return _byId[id];
+        if (source.Id is { } id && _byId.Contains(id))
+        {
+            // A table that was dropped and loaded again stands for the old one, as it does once that is purged.
+            var isReloaded = DataUse.Datasets(_byId[id]).All(RecycleBin.Contains) && _byName.ContainsKey(source.Name);
+            return isReloaded ? _byId[id].Append(source.Name) : _byId[id];
+        }
+
         if (_byName.ContainsKey(source.Name) || !IsDataset(source)) return [source.Name];
         return source.Id is null ? _byNameInAnyCase[source.Name].Union(_byFormerName[source.Name]) : [];
     }

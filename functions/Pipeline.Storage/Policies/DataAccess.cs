@@ -82,6 +82,16 @@ internal class DataAccess
     /// <summary>Checks that the user may replace, rename or drop a subject, which takes ALL once it is closed.</summary>
     public virtual Task EnsureMayAlterAsync(string subject, CancellationToken ct) => Task.CompletedTask;
 
+    /// <summary>Checks that the user may give a free name to a table or a view, whose grants replace any that the name has.</summary>
+    public virtual Task EnsureMayTakeNameAsync(string subject, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Whether the user has ALL on a subject, be it open or closed.</summary>
+    /// <param name="subject">The subject.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <param name="creator">For a name that is free, the owner of what is to get it.</param>
+    public virtual async Task<bool> ManagesAsync(string subject, CancellationToken ct, string? creator = null) =>
+        await AccessContext.FindUserAsync(ct) is not { IsOperator: false };
+
     /// <summary>Checks that the user may change a job, a schedule or a subscription.</summary>
     public virtual Task EnsureOwnsAsync(string what, string? owner, CancellationToken ct) => Task.CompletedTask;
 

@@ -107,10 +107,11 @@ public sealed class TableEraser
     private async Task<IReadOnlyList<SubjectRest>?> TryEraseAsync(
         string dataset, DataSubject subject, ConcurrentDictionary<string, bool> clean, CancellationToken ct)
     {
+        // A transaction may have created the table, or given it other columns.
+        await _tables.Transactions.AbortAllAsync(dataset, ct);
         if (await SnapshotAsync(dataset, ct) is not { } snapshot) return [];
         var schema = snapshot.Table("t");
         if (SubjectSql.For(subject, schema.Columns) is not { } sql) return await EraseHistoryAsync(dataset, subject, ct);
-        await _tables.Transactions.AbortAllAsync(dataset, ct);
         if (await HoldersAsync(snapshot, sql, visible: false, clean, ct) is not { Count: > 0 } holders)
             return await EraseHistoryAsync(dataset, subject, ct);
         // A plain folder becomes a table, which has the same files.

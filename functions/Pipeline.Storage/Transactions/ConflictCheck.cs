@@ -26,6 +26,12 @@ internal sealed class ConflictCheck(DatasetCatalog catalog, SquashedCommit commi
     {
         var latest = await catalog.Log.Locks.WaitAsync(_table.Name, ct);
         if (latest is null || latest.Metadata.Id != _table.Id) throw TransactionStore.Conflict(_table.Name);
+        if (_table.IsReserved)
+        {
+            var view = await new StagedViews(catalog.Store, catalog.Log).VersionOfAsync(_table.Name, ct);
+            return view == _table.View ? latest : throw TransactionStore.Conflict(_table.Name);
+        }
+
         var others = await catalog.Log.ActionsSinceAsync(latest, _checked, ct);
         if (others is null || await ConflictsAsync(latest, others, ct)) throw TransactionStore.Conflict(_table.Name);
         if (TableConstraints.Of(latest).Keys.Count > 0 && others.Any(action => action.Add?.DataChange == true))
@@ -40,7 +46,9 @@ internal sealed class ConflictCheck(DatasetCatalog catalog, SquashedCommit commi
 
     private async Task<bool> ConflictsAsync(DeltaSnapshot latest, IReadOnlyList<DeltaAction> others, CancellationToken ct)
     {
-        if (commit.Drops) return others.Any(action => action.Add?.DataChange == true || action.MetaData is not null);
+        if (commit.Drops)
+            return others.Any(action => action is { Add.DataChange: true } or { Remove.DataChange: true } or { MetaData: not null });
+        if (commit.Replaces) return others.Any(action => action is not { Add: null, Remove: null, MetaData: null, Protocol: null });
         if (others.Any(action => action.Protocol is not null)) return true;
         if (others.Any(action => action.MetaData is not null))
         {

@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Storage;
 
 /// <summary>The staged commits of one table as a single commit.</summary>
@@ -9,6 +11,13 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
     /// <summary>The table's new metadata; null if it stays.</summary>
     public DeltaMetadata? Metadata => Actions.Select(action => action.MetaData).LastOrDefault(metadata => metadata is not null);
 
+    /// <summary>The view that gets the name; null for none.</summary>
+    public ViewDefinition? View { get; private init; }
+
+    /// <summary>Whether it is a <see cref="TableReplacement"/>.</summary>
+    public bool Replaces { get; private init; }
+
+    /// <summary>Whether the name has no table afterwards.</summary>
     public bool Drops => Metadata?.Configuration.ContainsKey(TableRules.Deleted) == true;
 
     public List<DeltaAdd> Added => [.. Actions.Select(action => action.Add).OfType<DeltaAdd>()];
@@ -31,18 +40,37 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
             if (action.Add is { } added) files.Add(added);
         }
 
-        if (drops) files.RemoveAdded();
-        var operations = commits.Select(actions => actions[0].CommitInfo!.Operation!).Distinct().ToList();
-        var operation = drops ? "DELETE" : OperationOf(operations, files.ConvertsFiles);
-        return new SquashedCommit(table, operation, [.. new[] { protocol, metadata }.OfType<DeltaAction>(), .. files.Actions]);
+        if (drops)
+        {
+            files.RemoveAdded();
+            var view = StagedViews.Of(metadata!.MetaData);
+            var marker = metadata.MetaData! with { Configuration = TableDeletion.SettingsOf(ScopeOf(table, view)) };
+            return new SquashedCommit(table, "DELETE", [protocol!, new() { MetaData = marker }, .. files.Actions]) { View = view };
+        }
+
+        var lastDrop = commits.FindLastIndex(own => own.Exists(one => one.MetaData?.Configuration.ContainsKey(TableRules.Deleted) == true));
+        var operations = commits.Skip(lastDrop + 1).Select(actions => actions[0].CommitInfo!.Operation!).Distinct().ToList();
+        var squashed = new SquashedCommit(table, operations[0], [.. new[] { protocol, metadata }.OfType<DeltaAction>(), .. files.Actions]);
+        if (table.IsReserved) return squashed;
+        return lastDrop >= 0 ? squashed with { Operation = TableReplacement.Operation, Replaces = true }
+            : squashed with { Operation = OperationOf(operations, files.ConvertsFiles) };
     }
 
     /// <summary>The actions with tombstones from which the retention counts.</summary>
     public List<DeltaAction> At(long now) => [.. Actions.Select(action => action.Remove is { } file
         ? new DeltaAction { Remove = file with { DeletionTimestamp = Math.Max(now, file.DeletionTimestamp ?? 0) } } : action)];
 
+    private static DeletionScope ScopeOf(StagedTable table, ViewDefinition? view) => (table, view) switch
+    {
+        ({ IsReserved: false }, not null) => DeletionScope.Table,
+        ({ IsReserved: false } or { View: not null }, null) => DeletionScope.Folder,
+        _ => DeletionScope.Log,
+    };
+
     private static string OperationOf(List<string> operations, bool convertsFiles)
     {
+        // Concurrent writers and incremental readers look for that name.
+        if (operations.Find(ColumnRemoval.IsOperation) is { } removal) return removal;
         if (convertsFiles) return "MERGE";
         if (operations is [var only]) return only;
         return operations.TrueForAll(operation => operation is "WRITE" or "DELETE") ? "WRITE" : "MERGE";

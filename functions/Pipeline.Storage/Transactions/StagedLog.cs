@@ -37,17 +37,55 @@ internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionSto
         return (commit is null ? null : await transactions.ReadAsync(record, commit, ct)) ?? throw TransactionStore.Conflict(dataset);
     }
 
+    /// <summary>Whether a version says that a name has no table, and the running statement may stage on top of it.</summary>
+    public static bool IsVacant(DeltaSnapshot last) =>
+        last.IsDeleted && TransactionScope.IsStaging && (last.IsStaged || NameReservations.IsOwn(last));
+
+    /// <summary>The same as <see cref="TryStageAsync"/> for a name that has no table. It reserves one that has no log.</summary>
+    public async Task<DeltaSnapshot?> TryStageOnVacantAsync(
+        string name, IReadOnlyList<DeltaAction> actions, RenameOrigin? origin, CancellationToken ct)
+    {
+        var record = await RunningAsync(ct);
+        var last = await log.FindLastAsync(name, ct) ?? await log.Reservations.TryReserveAsync(name, ct);
+        if (last is null || !IsVacant(last)) return null;
+        if (EffectOf(last, actions) == StagedEffect.CreatesTable)
+        {
+            if (record.Find(name) is { IsReserved: false } old) actions = TableReplacement.Continue(await ReadBaseAsync(old, ct), actions);
+            actions = [actions[0], .. last.Files.Values.Select(file => TableCommitter.Removal(file, true, now: 0)), .. actions.Skip(1)];
+        }
+
+        return await TryStageAsync(last, actions, ct, origin);
+    }
+
+    /// <summary>The transaction of the running statement.</summary>
+    /// <exception cref="StorageException">It has ended, or has gone on to another statement.</exception>
+    public async Task<TransactionRecord> RunningAsync(CancellationToken ct) =>
+        await FindAsync(ct) is { } record && record.RunningJob == TransactionScope.Current!.Job ? record : throw TransactionStore.Ended();
+
+    /// <summary>What the current transaction has made of a name.</summary>
+    public async Task<StagedEffect> EffectOnAsync(string name, CancellationToken ct) =>
+        (await FindAsync(ct))?.DefinitionOf(name)?.Effect ?? StagedEffect.Changes;
+
+    /// <summary>The committed version that a table's staged commits follow.</summary>
+    public async Task<DeltaSnapshot> ReadBaseAsync(StagedTable table, CancellationToken ct) =>
+        await log.FindHeadAsync(table.Name, ct) is { } head && head.Metadata.Id == table.Id
+            ? await ReadBaseAsync(head, table, ct) : throw TransactionStore.Conflict(table.Name);
+
     /// <summary>Stages a commit, and returns the new version; null if another attempt of the job has come first.</summary>
-    public async Task<DeltaSnapshot?> TryStageAsync(DeltaSnapshot before, IReadOnlyList<DeltaAction> actions, CancellationToken ct)
+    public async Task<DeltaSnapshot?> TryStageAsync(
+        DeltaSnapshot before, IReadOnlyList<DeltaAction> actions, CancellationToken ct, RenameOrigin? origin = null)
     {
         var scope = TransactionScope.Current!;
-        if (await FindAsync(ct) is not { } record || record.RunningJob != scope.Job) throw TransactionStore.Ended();
+        var record = await RunningAsync(ct);
         var name = before.Dataset;
-        var table = record.Find(name)
-            ?? new StagedTable(name, before.Metadata.Id, before.Version, await PseudonymsOfAsync(store, name, ct));
+        var table = record.Find(name) ?? new StagedTable(name, before.Metadata.Id, before.Version, await PseudonymsOfAsync(store, name, ct))
+        {
+            IsReserved = before.IsDeleted,
+            View = before.IsDeleted ? await new StagedViews(store, log).VersionOfAsync(name, ct) : null,
+        };
         if (before.Version != table.Version + record.CommitsOf(name).Count) return null;
 
-        var commit = new StagedCommit(name, scope.Job!, TransactionScope.NewId());
+        var commit = new StagedCommit(name, scope.Job!, TransactionScope.NewId()) { Effect = EffectOf(before, actions), Origin = origin };
         using var lines = new MemoryStream(DeltaAction.Write(actions));
         await store.WriteAsync(DatasetFolders.Container, record.PathOf(commit), lines, WriteCondition.None, ct);
         var staged = await transactions.TryWriteAsync(
@@ -67,6 +105,14 @@ internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionSto
     /// <summary>The value of <see cref="StagedTable.Pseudonyms"/>.</summary>
     public static async Task<string?> PseudonymsOfAsync(IObjectStore store, string dataset, CancellationToken ct) =>
         (await store.FindAsync(DatasetFolders.Container, DatasetPseudonyms.PathOf(dataset), ct))?.ETag;
+
+    private static StagedEffect EffectOf(DeltaSnapshot before, IReadOnlyList<DeltaAction> actions)
+    {
+        if (actions.LastOrDefault(action => action.MetaData is not null)?.MetaData is not { } metadata) return StagedEffect.Changes;
+        if (metadata.Configuration.ContainsKey(StagedViews.Setting)) return StagedEffect.CreatesView;
+        if (metadata.Configuration.ContainsKey(TableRules.Deleted)) return StagedEffect.Drops;
+        return before.IsDeleted ? StagedEffect.CreatesTable : StagedEffect.Changes;
+    }
 
     private async Task<TransactionRecord?> FindAsync(CancellationToken ct) =>
         TransactionScope.Current is { } scope ? await scope.FindAsync(transactions, ct) : null;

@@ -6,8 +6,9 @@ namespace Pipeline.Storage;
 /// </summary>
 internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionStore transactions)
 {
-    // Its version is that of the table's last lock.
-    private const string AppId = "pipeline.lock";
+    /// <summary>Its version is that of the table's last lock.</summary>
+    public const string AppId = "pipeline.lock";
+
     private const string LockPrefix = "lock-";
 
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(50);
@@ -43,6 +44,16 @@ internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionSt
         return table;
     }
 
+    /// <summary>The latest version of a reserved name. It stays the reservation unless its transaction has decided to commit.</summary>
+    public async Task<DeltaSnapshot?> ResolveReservationAsync(DeltaSnapshot reservation, CancellationToken ct)
+    {
+        RunAsApp();
+        var record = await transactions.FindAsync(NameReservations.HolderOf(reservation)!, ct);
+        if (record is { State: not TransactionState.Committed }) return reservation;
+        if (record is not null && await ReadAsync(record, reservation.Dataset, ct) is { } commit) await PublishAsync(record, commit, ct);
+        return await log.FindHeadAsync(reservation.Dataset, ct);
+    }
+
     /// <summary>The latest version of a table, as soon as that is no lock.</summary>
     public async Task<DeltaSnapshot?> WaitAsync(string dataset, CancellationToken ct)
     {
@@ -62,6 +73,7 @@ internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionSt
     /// <summary>Writes a commit after a version, and notifies the subscribers. Returns false if another writer has come first.</summary>
     public async Task<bool> TryPublishAsync(TransactionRecord record, SquashedCommit commit, DeltaSnapshot table, CancellationToken ct)
     {
+        if (commit.View is not null && !await new StagedViews(store, log).TryPublishAsync(commit, table, ct)) return false;
         var info = log.InfoOf(table, commit.Operation, record.Id) with { UserName = record.Owner };
         if (await log.TryWriteAsync(table.Dataset, table, info, commit.At(info.Timestamp!.Value), ct) is null) return false;
         CommitTracker.MarkCommitted();
@@ -75,6 +87,12 @@ internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionSt
     {
         while (await log.FindHeadAsync(commit.Table.Name, ct) is { } table && table.Metadata.Id == commit.Table.Id)
         {
+            if (commit.Table.IsReserved)
+            {
+                await log.Reservations.PublishAsync(record, commit, table, ct);
+                continue;
+            }
+
             var since = await log.ActionsSinceAsync(table, commit.Table.Version, ct);
             if (since is null || since.Any(action => action.CommitInfo?.TxnId == record.Id)) break;
             if (IsLock(table) && await OwnerOfAsync(table, ct) != record.Id)

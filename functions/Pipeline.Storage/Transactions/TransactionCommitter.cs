@@ -20,6 +20,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         {
             var checks = await CheckAsync(record, ct);
             commits.AddRange(checks.Select(check => check.Commit));
+            record = await transactions.Relations.PrepareAsync(record, commits, warnings, ct);
             // From here on, a client that goes away must not leave tables locked.
             record = await DecideAsync(record, checks, CancellationToken.None);
             await FinishAsync(record, commits, warnings, CancellationToken.None);
@@ -56,8 +57,6 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             checks.Add(check);
         }
 
-        foreach (var check in checks.Where(check => check.Commit.Drops))
-            await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(check.Commit.Table.Name), ct);
         return checks;
     }
 
@@ -70,12 +69,12 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             while (!isWritten)
             {
                 var latest = await check.CheckLatestAsync(ct);
-                isWritten = await (checks.Count == 1
+                isWritten = check.Commit.Table.IsReserved || await (record.IsOneCommit()
                     ? _locks.TryPublishAsync(record, check.Commit, latest, ct) : _locks.TryLockAsync(record, latest, ct));
             }
         }
 
-        if (checks.Count < 2) return record;
+        if (checks.Count == 0 || record.IsOneCommit()) return record;
         record = await _records.TryWriteAsync(record with { State = TransactionState.Committed }, ct) ?? throw TransactionStore.Ended();
         CommitTracker.MarkCommitted();
         return record;
@@ -91,13 +90,15 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         }
 
         await _records.DeleteAsync(record, ct);
-        foreach (var commit in commits)
+        await Concurrent.ForEachAsync(commits, async commit =>
         {
             var table = await catalog.Log.FindHeadAsync(commit.Table.Name, ct);
             if (table?.Metadata.Id == commit.Table.Id) await listing.Upkeep.CheckpointAsync(table, ct);
             if (commit.Drops && table?.Metadata.Id == commit.Metadata!.Id)
                 await new TableDeletion(catalog.Store, listing, time).RemoveAsync(table, transactions.SettlesFor, ct);
-        }
+            if (commit is { Drops: false, Table.View: not null } && table?.Metadata.Id == commit.Metadata!.Id)
+                await catalog.Store.DeleteAsync(DatasetFolders.Container, ViewFiles.PathOf(table.Dataset), ct);
+        }, ct);
     }
 }
 

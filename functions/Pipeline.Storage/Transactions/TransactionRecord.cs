@@ -24,13 +24,42 @@ internal enum TransactionState
 /// <param name="Id">Its Delta id.</param>
 /// <param name="Version">The version that the staged commits follow.</param>
 /// <param name="Pseudonyms">The ETag of its pseudonym settings; null without any.</param>
-internal sealed record StagedTable(string Name, string Id, long Version, string? Pseudonyms);
+internal sealed record StagedTable(string Name, string Id, long Version, string? Pseudonyms)
+{
+    /// <summary>Whether the name had no table, so that the version is one of the <see cref="NameReservations"/>.</summary>
+    public bool IsReserved { get; init; }
+
+    /// <summary>The ETag of the view that had a reserved name; null for none.</summary>
+    public string? View { get; init; }
+}
+
+/// <summary>What a staged commit does to its name.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<StagedEffect>))]
+internal enum StagedEffect
+{
+    /// <summary>The name keeps its table.</summary>
+    Changes,
+    Drops,
+    CreatesTable,
+    CreatesView,
+}
+
+/// <summary>The first name that a renamed table or view has had in a transaction.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="IsCommitted">Whether it had that name before the transaction.</param>
+internal sealed record RenameOrigin(string Name, bool IsCommitted);
 
 /// <summary>A Delta commit that only its transaction sees.</summary>
 /// <param name="Table">Its dataset.</param>
 /// <param name="Job">The job that has made it.</param>
 /// <param name="File">The name of its file.</param>
-internal sealed record StagedCommit(string Table, string Job, string File);
+internal sealed record StagedCommit(string Table, string Job, string File)
+{
+    public StagedEffect Effect { get; init; }
+
+    /// <summary>Null unless what it creates has had another name.</summary>
+    public RenameOrigin? Origin { get; init; }
+}
 
 /// <summary>A transaction as it is stored. Its commits may quote values, so they are in their tables' folders instead.</summary>
 /// <param name="Id">Its id.</param>
@@ -66,6 +95,16 @@ internal sealed record TransactionRecord(string Id, string? Owner)
     public StagedTable? Find(string table) => Tables.FirstOrDefault(own => own.Name == table);
 
     public List<StagedCommit> CommitsOf(string table) => [.. Commits.Where(commit => commit.Table == table)];
+
+    /// <summary>The last commit that creates or drops what has a name; null for none.</summary>
+    public StagedCommit? DefinitionOf(string name) =>
+        Commits.LastOrDefault(commit => commit.Table == name && commit.Effect != StagedEffect.Changes);
+
+    /// <summary>Where that which has a name now comes from.</summary>
+    public RenameOrigin OriginOf(string name) => DefinitionOf(name)?.Origin ?? new(name, IsCommitted: DefinitionOf(name) is null);
+
+    /// <summary>Whether one new version of one table is all that it publishes, so that it needs no locks.</summary>
+    public bool IsOneCommit() => Tables is [{ IsReserved: false } only] && DefinitionOf(only.Name)?.Effect != StagedEffect.CreatesView;
 
     public string PathOf(StagedCommit commit) => $"{commit.Table}/{Folder}/{Id}/{commit.File}.json";
 }

@@ -10,19 +10,20 @@ internal sealed partial class TransactionScope : IDisposable
 
     private static readonly AsyncLocal<TransactionScope?> s_current = new();
 
-    private readonly string _id;
     private TransactionRecord? _record;
 
     // Background work that a request has started keeps its execution context.
     private volatile bool _hasEnded;
 
-    private TransactionScope(string id) => _id = id;
+    private TransactionScope(string id) => Id = id;
 
     /// <summary>Null outside a transaction.</summary>
     public static TransactionScope? Current => s_current.Value is { _hasEnded: false } scope ? scope : null;
 
     /// <summary>Whether the commits of the running task are staged, so that nothing else may follow from them yet.</summary>
     public static bool IsStaging => Current?.Stages == true;
+
+    public string Id { get; }
 
     /// <summary>The job that runs; null in a request.</summary>
     public string? Job { get; private init; }
@@ -32,6 +33,9 @@ internal sealed partial class TransactionScope : IDisposable
     public static string NewId() => RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
 
     public static bool IsId(string id) => id.Length == IdLength && id.All(char.IsAsciiHexDigitLower);
+
+    /// <summary>Whether a job is a statement of some transaction.</summary>
+    public static bool IsJob(string jobId) => Suffix().IsMatch(jobId);
 
     /// <summary>What the id of a job in a transaction ends with.</summary>
     public static string JobSuffix(string id, bool stages) => $"-t{(stages ? 'w' : 'r')}{id}";
@@ -50,7 +54,7 @@ internal sealed partial class TransactionScope : IDisposable
     public async Task<TransactionRecord?> FindAsync(TransactionStore transactions, CancellationToken ct)
     {
         if (_record is { } known) return known;
-        var record = await transactions.FindAsync(_id, ct);
+        var record = await transactions.FindAsync(Id, ct);
         var isMember = record?.State == TransactionState.Open && (record.RunningJob == Job || record.Commits.Any(own => own.Job == Job));
         return _record = isMember ? record : null;
     }

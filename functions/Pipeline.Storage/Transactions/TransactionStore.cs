@@ -44,7 +44,10 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
 
     /// <summary>Whether its COMMIT may still be running.</summary>
     public bool IsCommitting(TransactionRecord record) =>
-        record.State == TransactionState.Committing && time.GetUtcNow() - record.UpdatedAt < s_commitTimeout;
+        record.State == TransactionState.Committing && IsActive(record);
+
+    /// <summary>Whether it has made a step within the last minute.</summary>
+    public bool IsActive(TransactionRecord record) => time.GetUtcNow() - record.UpdatedAt < s_commitTimeout;
 
     /// <summary>The actions of a staged commit; null if it was deleted, with its transaction or with its table.</summary>
     public async Task<List<DeltaAction>?> ReadAsync(TransactionRecord record, StagedCommit commit, CancellationToken ct)
@@ -66,8 +69,12 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
     public Task DiscardAsync(TransactionRecord record, IEnumerable<StagedCommit> commits, CancellationToken ct) =>
         Concurrent.ForEachAsync(commits, async commit =>
         {
-            var paths = (await ReadAsync(record, commit, ct) ?? []).Select(action => action.Add?.Path ?? action.Remove?.Path);
-            foreach (var path in paths.OfType<string>().Where(path => path.Contains(commit.Job, StringComparison.Ordinal)))
+            var actions = await ReadAsync(record, commit, ct) ?? [];
+            var paths = actions.Select(action => action.Add?.Path ?? action.Remove?.Path).OfType<string>()
+                .Where(path => path.Contains(commit.Job, StringComparison.Ordinal));
+            // The copies of a rename are not named after their job.
+            if (commit.Effect == StagedEffect.CreatesTable) paths = paths.Union(actions.Select(one => one.Add?.Path).OfType<string>());
+            foreach (var path in paths)
                 await AttemptFiles.DeleteAsync(store, commit.Table, DeltaPath.ToObject(commit.Table, path), ct);
             await store.DeleteAsync(Container, record.PathOf(commit), ct);
         }, ct);
@@ -87,7 +94,8 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
 
     /// <summary>The error for a transaction that cannot go on.</summary>
     public static StorageException Ended() => new(
-        "The transaction has ended: it was committed or rolled back, was idle for a day, or an erasure has aborted it. Start a new one.")
+        "The transaction has ended: it was committed or rolled back, was idle for a day, or was aborted by an erasure or by a writer that "
+        + "needed one of its names. Start a new one.")
     {
         Code = ErrorCodes.WriteConflict,
     };

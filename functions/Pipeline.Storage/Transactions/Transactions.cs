@@ -11,6 +11,9 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
     /// <inheritdoc cref="TableCommitter.SettlesFor"/>
     public TimeSpan SettlesFor { get; init; } = TableDeletion.DefaultSettlesFor;
 
+    /// <summary>Stages what happens to names.</summary>
+    public StagedRelations Relations => new(catalog, listing, time, SettlesFor);
+
     private TransactionCommitter Committer => new(catalog, listing, time, this);
 
     /// <summary>A user's transaction; null if it has ended, or is another's.</summary>
@@ -38,6 +41,7 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
             Savepoints = record.Savepoints.Where(other => other.Value <= count).ToDictionary(),
         }, ct);
         await _records.DiscardAsync(record, record.Commits.Skip(count), ct);
+        await Relations.ReleaseAsync(record.Tables.ExceptBy(kept.Select(commit => commit.Table), table => table.Name), ct);
     }
 
     /// <inheritdoc cref="TransactionCommitter.CommitAsync"/>
@@ -55,7 +59,7 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
             {
                 await Committer.RecoverAsync(record, ct);
             }
-            else if (record is { State: TransactionState.Committing, Tables.Count: 1 } && !hasNoCommit)
+            else if (record.State == TransactionState.Committing && record.IsOneCommit() && !hasNoCommit)
             {
                 // Its commit may be in the log, or on its way there. If not, a vacuum deletes its files.
                 await _records.DeleteAsync(record, ct);
@@ -65,6 +69,7 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
                 foreach (var table in record.Tables.Where(_ => record.State != TransactionState.Open))
                     await catalog.Log.FindLastAsync(table.Name, ct); // Releases its lock.
                 await _records.DiscardAsync(aborted, aborted.Commits, ct);
+                await Relations.ReleaseAsync(aborted.Tables, ct);
                 await _records.DeleteAsync(aborted, ct);
             }
         }

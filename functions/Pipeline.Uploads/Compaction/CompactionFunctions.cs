@@ -39,6 +39,7 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
 
         await new Transactions(datasets, listing, time).ExpireAsync(cancellationToken);
         await TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), cancellationToken);
+        await new RecycleBin(datasets, listing, time, TableDeletion.DefaultSettlesFor).ExpireAsync(cancellationToken);
     }
 
     /// <summary>Starts compacting a dataset now and returns 202.</summary>

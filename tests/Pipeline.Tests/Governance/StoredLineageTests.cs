@@ -17,7 +17,7 @@ public sealed class StoredLineageTests : GovernedApp
         await UploadPeopleAsync("inserted");
         await SqlAsync(
             "create table unrelated as from other", "create table created as from people", "insert into inserted from people",
-            "create table staging as from people", "create table staged as from staging", "drop table staging",
+            "create table staging as from people", "create table staged as from staging", "drop table staging purge",
             "create table replaced as from people", "create or replace table replaced as select 1 as id",
             "alter table people rename to staff", "alter table created rename to moved",
             "create view plain as from staff", "create materialized view stored as from plain",
@@ -37,6 +37,22 @@ public sealed class StoredLineageTests : GovernedApp
 
         (await Http.DeleteAsync("datasets/staff/policy")).EnsureSuccessStatusCode().Dispose();
         Assert.Equal("", Restricted());
+    }
+
+    [Fact]
+    public async Task PolicyAndErasure_ReachWhatIsDropped_AndStayWhenItComesBack()
+    {
+        await UploadPeopleAsync("people");
+        await SqlAsync("create table early as from people", "create table late as from people", "drop table early");
+        await RestrictAsync("people");
+        await SqlAsync("drop table late");
+
+        await ForgetAsync();
+        await SqlAsync("undrop table early", "undrop table late");
+
+        Assert.Equal("early late people", Restricted());
+        Assert.Empty(Holders("datasets", Email));
+        Assert.Equal(await App.QueryAsync("from people order by all"), await App.QueryAsync("from early union from late order by all"));
     }
 
     [Theory]

@@ -164,7 +164,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     [InlineData("alter table t drop emial", "Did you mean 'email'?")]
     [InlineData("alter table t alter id type decimal(8, 2)", "DECIMAL(8,2) cannot hold every INTEGER. Use DECIMAL(12,2)")]
     [InlineData("alter table t alter email type int", "and cast it there")]
-    [InlineData("alter table t add n serial", "SERIAL is not supported")]
+    [InlineData("alter table t add n serial", "ADD COLUMN with an identity is not supported")]
     [InlineData("alter table t add n nonsense", "nonsense")]
     [InlineData("alter table t set tblproperties (a = 1)", "SET TBLPROPERTIES is not supported")]
     [InlineData("alter table t rename to p", "'p' already exists")]

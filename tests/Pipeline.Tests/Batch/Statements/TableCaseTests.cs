@@ -52,8 +52,8 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
         Assert.Equal("2 5", await _bed.SqlAsync("from kept"));
 
         await _bed.SqlAsync("alter table SALES rename to Sold");
-        await _bed.SqlAsync("drop view big");
-        await _bed.SqlAsync("drop materialized view if exists kept");
+        await _bed.SqlAsync("drop view big purge");
+        await _bed.SqlAsync("drop materialized view if exists kept purge");
 
         Assert.Equal(["Sold"], Entries);
     }

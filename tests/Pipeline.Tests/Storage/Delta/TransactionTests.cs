@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Tests.Storage.Delta;
@@ -46,6 +47,84 @@ public sealed class TransactionTests : IDisposable
         Assert.Equal(outcomes.Order(), outcomes);
     }
 
+    // Each name is shown as the values of its table, as the query of its view, or as a dash.
+    [Theory]
+    [InlineData("table n, rename a b, rename n a", "2 1 - old")]
+    [InlineData("drop v, table v, view n", "1 - new 2")]
+    [LongData("table a, rename a b", "- 1,2 - old")]
+    [LongData("rename a b, view a, rename v n", "new 1 old -")]
+    [LongData("drop a, view a", "new - - old")]
+    [LongData("view v", "1 - - new")]
+    [LongData("table n", "1 - 2 old")]
+    public async Task Commit_OfNames_KilledAtEveryStorageCall_LeavesAllOrNothing(string statements, string after)
+    {
+        const string Before = "1 - - old";
+        var outcomes = new List<string>();
+        for (var isKilled = true; isKilled;)
+        {
+            using var bed = await CreateAsync("a");
+            var id = await StageNamesAsync(bed, statements);
+            Assert.Equal(Before, await DescribeAsync(bed));
+
+            isKilled = await CommitAndDieAsync(bed, id, atCall: outcomes.Count + 1);
+
+            _time.Advance(TimeSpan.FromMinutes(2));
+            using var next = new DatasetBed(_time, bed.Folder);
+            outcomes.Add(await DescribeAsync(next));
+            _time.Advance(TimeSpan.FromDays(1.5));
+            await next.Tables.Transactions.ExpireAsync(default);
+            Assert.Equal(outcomes[^1], await DescribeAsync(next));
+            await AppendAsync(next, "b", "later", 3);
+        }
+
+        Assert.Equal([Before, after], outcomes.Where((outcome, i) => i == 0 || outcome != outcomes[i - 1]));
+    }
+
+    [Fact]
+    public async Task Rollback_OfNames_LeavesTheStoreAsItWas()
+    {
+        using var bed = await CreateAsync("a");
+        var before = await PathsAsync(bed);
+        var id = await StageNamesAsync(bed, "table n, rename a b, rename n a, rename v n, table v");
+
+        await bed.Tables.Transactions.AbortAsync(id, hasNoCommit: true, default);
+
+        Assert.Equal([.. before, "v/_view.json"], await PathsAsync(bed));
+    }
+
+    [Fact]
+    public async Task ReservedName_IsLostToAnotherWriter_OnlyOnceItsTransactionIsIdle()
+    {
+        using var bed = await CreateAsync("a");
+        var id = await StageNamesAsync(bed, "table n, table a");
+        var open = await FindAsync(bed, id);
+
+        var refusal = await Assert.ThrowsAsync<StorageException>(() => AppendAsync(bed, "n", "early", 3));
+        _time.Advance(TimeSpan.FromMinutes(2));
+        await AppendAsync(bed, "n", "late", 4);
+        var conflict = await Assert.ThrowsAsync<StorageException>(() => bed.Tables.Transactions.CommitAsync(open, default));
+
+        Assert.Equal((ErrorCodes.WriteConflict, ErrorCodes.WriteConflict), (refusal.Code, conflict.Code));
+        Assert.Equal("1 - 4 old", await DescribeAsync(bed));
+    }
+
+    [Fact]
+    public async Task Rename_ToAFreeName_KeepsTheHistory_AndADrop_IsRetainedUntilItExpires()
+    {
+        using var bed = await CreateAsync("a");
+        await AppendAsync(bed, "a", "second", 3);
+
+        await CommitAsync(bed, await StageNamesAsync(bed, "rename a b, drop v"));
+
+        Assert.Equal(["CLONE", "WRITE", "WRITE"], (await bed.Catalog.HistoryAsync("b", 9, default)).Select(v => v.Operation));
+        Assert.Null(await bed.Tables.RecycleBin.FindAsync("a", isView: false, default));
+        await bed.Tables.RecycleBin.ExpireAsync(default);
+        Assert.NotNull(await bed.Tables.RecycleBin.FindAsync("v", isView: true, default));
+        _time.Advance(TimeSpan.FromDays(8));
+        await bed.Tables.RecycleBin.ExpireAsync(default);
+        Assert.All(await PathsAsync(bed), path => Assert.StartsWith("b/", path));
+    }
+
     [Fact]
     public async Task Writer_OfALockedTable_WaitsForTheCommit()
     {
@@ -71,10 +150,12 @@ public sealed class TransactionTests : IDisposable
         Assert.Equal(["WRITE", "WRITE", "PREPARE", "WRITE"], (await bed.Catalog.HistoryAsync("a", 9, default)).Select(v => v.Operation));
     }
 
-    [Fact]
-    public async Task Erasure_OfAChangedTable_AbortsTheTransaction_AndDeletesItsFiles()
+    [Theory]
+    [InlineData("a")]
+    [InlineData("b")]
+    public async Task Erasure_OfAChangedOrCreatedTable_AbortsTheTransaction_AndDeletesItsFiles(string existing)
     {
-        using var bed = await CreateAsync("a", "b");
+        using var bed = await CreateAsync(existing);
         var id = await BeginAsync(bed);
         foreach (var name in (string[])["a", "b"]) await StageAsync(bed, id, job => AppendAsync(bed, name, job, 7));
         var eraser = new TableEraser(
@@ -130,6 +211,20 @@ public sealed class TransactionTests : IDisposable
     private static async Task<List<string>> PathsAsync(DatasetBed bed) =>
         await bed.Store.ListAsync("datasets", "", default).Select(file => file.Path).ToListAsync();
 
+    private static async Task<string> DescribeAsync(DatasetBed bed)
+    {
+        var relations = await Task.WhenAll("abnv".Select(name => bed.Catalog.Relations.FindAsync($"{name}", default)));
+        var paths = await PathsAsync(bed);
+        return string.Join(' ', relations.Select(relation => relation.Table is { } table ? ValuesOf(table) : relation.View?.Query ?? "-"));
+
+        string ValuesOf(DeltaSnapshot table)
+        {
+            Assert.All(table.Files.Values, file => Assert.Contains(DeltaPath.ToObject(table.Dataset, file.Path), paths));
+            var statistics = table.Files.Values.Select(file => DeltaStatistics.Read(file.Stats, [new("id", "INTEGER")])!);
+            return string.Join(',', statistics.Select(file => file.Columns["id"].Max).Order());
+        }
+    }
+
     private static async Task<int> CountAsync(DatasetBed bed, string name) =>
         (await bed.Listing.Log.FindAsync(name, default))?.Files.Count ?? 0;
 
@@ -164,6 +259,32 @@ public sealed class TransactionTests : IDisposable
         var job = JobId.New(_time.GetUtcNow()) + TransactionScope.JobSuffix(id, stages: true);
         await bed.Tables.Transactions.StartJobAsync(await FindAsync(bed, id), job, default);
         await RunAsync(job, statement);
+    }
+
+    // The view v exists before the transaction.
+    private async Task<string> StageNamesAsync(DatasetBed bed, string statements)
+    {
+        var view = new ViewDefinition("old", new Dictionary<string, string>());
+        await ViewFiles.TryWriteAsync(bed.Store, "v", view, replaces: false, default);
+        var (id, relations) = (await BeginAsync(bed), bed.Tables.Transactions.Relations);
+        foreach (var words in statements.Split(", ").Select(statement => statement.Split(' ')))
+        {
+            await StageAsync(bed, id, job => words[0] switch
+            {
+                "table" => AppendAsync(bed, words[1], job, 2),
+                "view" => TwiceAsync(() => relations.DefineViewAsync(words[1], view with { Query = "new" }, default)),
+                "rename" => TwiceAsync(() => relations.RenameAsync(words[1], words[2], default)),
+                _ => TwiceAsync(() => relations.DropAsync(words[1], default)),
+            });
+        }
+
+        return id;
+
+        static async Task TwiceAsync(Func<Task> attempt)
+        {
+            await attempt();
+            await attempt();
+        }
     }
 
     private async Task<DatasetBed> CreateAsync(params string[] names)

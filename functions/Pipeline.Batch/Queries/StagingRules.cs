@@ -1,0 +1,67 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Decides how a statement runs in a transaction, by its handler and by what its names stand for there.</summary>
+internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord record)
+{
+    private readonly DatasetCatalog _datasets = publisher.Datasets.ForStatement();
+
+    public async Task<TransactionMode> ModeOfAsync(BatchSpec spec, DataUse use, CancellationToken ct)
+    {
+        var mode = spec.Handler.TransactionMode;
+        if (mode != TransactionMode.Stages || spec is not { Statement: CreateStatement or CatalogStatement, Output.Dataset: var name })
+            return mode;
+        if (await ConcernsStreamAsync(spec.Statement, name, use, ct)) return TransactionMode.Outside;
+
+        // Nobody else sees a temporary table, and staging its creation would make the COMMIT lock the other tables.
+        var creates = spec.Statement is CreateStatement { OrReplace: false } or CatalogStatement { Action: CatalogAction.CreateView };
+        if (creates && SchemaNames.IsTemporary(name) && record.Find(name) is null) return TransactionMode.Reads;
+        var canStage = spec.Statement switch
+        {
+            CreateStatement => await CanTakeOverAsync(name, ct),
+            CatalogStatement { Renames: true } rename => await CanRenameAsync(name, spec.DatasetOf(rename.NewName!), ct),
+            _ => true,
+        };
+        return canStage ? TransactionMode.Stages : TransactionMode.Outside;
+    }
+
+    /// <summary>A name that the transaction has changed, and that a statement which is not staged needs; null for none.</summary>
+    public string? FindObstacle(BatchSpec spec, DataUse use) =>
+        record.Tables.Select(table => table.Name).FirstOrDefault(name => spec.Statement switch
+        {
+            AccessStatement access => NameScope.Same(access.On.Name, name),
+            SchemaStatement { Operation: SchemaStatement.Drop } drop => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", drop.Schema),
+            _ => use.InputDatasets.Concat(use.OutputDatasets).Contains(name),
+        });
+
+    // A stream starts and stops at once.
+    private async Task<bool> ConcernsStreamAsync(WriteStatement statement, string name, DataUse use, CancellationToken ct)
+    {
+        if (statement is not CatalogStatement definition) return false;
+        var inputs = await _datasets.Relations.ListAsync([.. use.InputDatasets.Where(input => !ConnectedName.Is(input))], ct);
+        List<Relation> concerned = [await _datasets.Relations.FindOrUnreadableAsync(name, ct), .. inputs.OfType<StoredDefinition>()];
+        if (definition.Behavior == DropBehavior.Cascade)
+            concerned.AddRange(await ViewDependencies.FindAsync(_datasets.Relations, name, [name], ct));
+        return concerned.Exists(relation => relation.View?.Stream is not null);
+    }
+
+    private async Task<bool> CanRenameAsync(string name, string newName, CancellationToken ct) =>
+        await _datasets.Relations.FindOrUnreadableAsync(name, ct) switch
+        {
+            { Table: { } table } => await IsMovableAsync(table, ct) && await CanTakeOverAsync(newName, ct),
+            var other => other is StoredDefinition or MissingRelation,
+        };
+
+    // A table continues the log of one that has lost its name in the same transaction.
+    private async Task<bool> CanTakeOverAsync(string name, CancellationToken ct) =>
+        record.Find(name) is not { IsReserved: false } old || record.DefinitionOf(name) is null
+        || await IsMovableAsync(await _datasets.Log.Staged.ReadBaseAsync(old, ct), ct);
+
+    private async Task<bool> IsMovableAsync(DeltaSnapshot table, CancellationToken ct) =>
+        await publisher.Tables.Transactions.Relations.IsMovableAsync(table, ct)
+        && await new TableSchedules(_datasets).FindAsync(table, ct) is null
+        && await new FreshnessTargets(_datasets.Store).FindAsync(table, ct) is null;
+}

@@ -1,0 +1,188 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>A table or a view in the <see cref="RecycleBin"/>.</summary>
+/// <param name="Dataset">Its name there.</param>
+/// <param name="At">When it was dropped.</param>
+/// <param name="IsView">Whether it is a plain view.</param>
+/// <param name="Owner">Its owner then; null for none.</param>
+/// <param name="DroppedBy">The user who dropped it; null for the app.</param>
+internal sealed record DroppedEntry(string Dataset, DateTimeOffset At, bool IsView, string? Owner, string? DroppedBy);
+
+/// <summary>
+/// Retains dropped tables and views for UNDROP. Each is a dataset that no list shows, such as <c>pg_dropped_0123456789ab.orders</c>. So
+/// erasures, policies, new pseudonym keys and backups reach it as they reach any other. Each method may run twice.
+/// </summary>
+internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing listing, TimeProvider time, TimeSpan settlesFor)
+{
+    private const string Prefix = "pg_dropped_";
+    private const string NameIsTooLong = "UNDROP cannot bring back what has a name of more than 231 bytes.";
+    private const string Container = DatasetFolders.Container;
+
+    private readonly IObjectStore _store = datasets.Store;
+    private readonly TableDeletion _deletion = new(datasets.Store, listing, time);
+
+    public TimeSpan Retention => listing.Upkeep.Retention;
+
+    /// <summary>Whether a dataset is a dropped one.</summary>
+    public static bool Contains(string dataset) => DroppedName().IsMatch(dataset);
+
+    /// <summary>What UNDROP would not bring back of a table, as a sentence; null for nothing.</summary>
+    public async Task<string?> FindLossAsync(DeltaSnapshot table, CancellationToken ct)
+    {
+        if (!HasRoomFor(table.Dataset)) return NameIsTooLong;
+        if (!TableCopy.IsPossible(table)) return $"UNDROP cannot bring back '{table.Dataset}', because another program has written it.";
+        return await TableCopy.FindForeignFileAsync(_store, table, ct) is not null
+            ? $"UNDROP cannot bring back those files in the folder of '{table.Dataset}' that are not part of the table." : null;
+    }
+
+    /// <summary>Copies what is about to be dropped. Temporary tables and the parts of streams are left out.</summary>
+    /// <returns>The version of a table that was copied, and what the user must be told.</returns>
+    public async Task<(long? Version, IReadOnlyList<string> Warnings)> RetainAsync(string name, CancellationToken ct)
+    {
+        if (SchemaNames.IsTemporary(name) || Retention <= TimeSpan.Zero) return (null, []);
+        var relation = await datasets.Relations.FindOrUnreadableAsync(name, ct);
+        if (relation is MissingRelation or { View.Stream: not null }) return (null, []);
+        if (!HasRoomFor(name)) return (null, [NameIsTooLong]);
+        if (relation is StoredDefinition { View: var view })
+        {
+            await CopyAsync(relation, await AddEntryAsync(name, JsonSerializer.Serialize(view), view.Creator?.Name, true, ct), "DROP", ct);
+            return (null, []);
+        }
+
+        if (relation.Table is not { } table) return (null, [$"UNDROP cannot bring back '{name}', because it has no readable log."]);
+        string[] warnings = await FindLossAsync(table, ct) is { } loss ? [loss] : [];
+        if (!TableCopy.IsPossible(table)) return (null, warnings);
+        var copy = await AddEntryAsync(name, $"{table.Metadata.Id}/{table.Version}", TableRules.CreatorOf(table), false, ct);
+        try
+        {
+            await CopyAsync(relation, copy, "DROP", ct);
+            return (table.Version, warnings);
+        }
+        catch (ObjectNotFoundException)
+        {
+            // Another attempt may have made the copy, and dropped the table.
+            var isCopied = await datasets.Log.FindAsync(copy, ct) is not null;
+            return (null, isCopied ? warnings : [$"UNDROP cannot bring back '{name}', because some of its files are missing."]);
+        }
+    }
+
+    /// <summary>The table or the view that was last dropped under a name, in any case; null if none is retained.</summary>
+    public async Task<DroppedEntry?> FindAsync(string name, bool isView, CancellationToken ct)
+    {
+        var entries = await Concurrent.SelectAsync(await ListAsync(name, ct), dataset => ReadEntryAsync(dataset, ct), ct);
+        foreach (var entry in entries.OfType<DroppedEntry>().Where(one => one.IsView == isView).OrderByDescending(one => one.At))
+        {
+            if (!IsExpired(entry) && await datasets.Relations.FindAsync(entry.Dataset, ct) is { Table: not null } or StoredDefinition)
+                return entry;
+        }
+
+        return null;
+    }
+
+    /// <summary>Gives a dropped table or view a name again.</summary>
+    /// <exception cref="StorageException">The name is taken, or the entry is gone.</exception>
+    public async Task RestoreAsync(string dropped, string name, CancellationToken ct)
+    {
+        var relation = await datasets.Relations.FindAsync(dropped, ct);
+        if (relation is { Table: not null } or StoredDefinition) await CopyAsync(relation, name, "UNDROP", ct);
+        else if (await datasets.Relations.FindAsync(name, ct) is var now and not StoredDefinition && !TableCopy.IsOf(now.Table, dropped))
+            throw new DatasetNotFoundException($"'{name}' has just been purged.");
+        CommitTracker.MarkCommitted();
+        await DeleteAsync(dropped, ct);
+    }
+
+    /// <summary>Deletes all that was dropped under a name. Returns false if there is nothing.</summary>
+    public async Task<bool> PurgeAsync(string name, CancellationToken ct)
+    {
+        var dropped = await ListAsync(name, ct);
+        await Concurrent.ForEachAsync(dropped, dataset => DeleteAsync(dataset, ct), ct);
+        return dropped.Count > 0;
+    }
+
+    /// <summary>Deletes what is past the retention, as far as its policy lets this app do that.</summary>
+    public async Task ExpireAsync(CancellationToken ct) => await Concurrent.ForEachAsync(await ListAsync(null, ct), async dataset =>
+    {
+        try
+        {
+            if (await ReadEntryAsync(dataset, ct) is not { } entry || IsExpired(entry)) await DeleteAsync(dataset, ct);
+        }
+        catch (DataPolicyException)
+        {
+            // An app in one of its regions does it.
+        }
+    }, ct);
+
+    private static string NameOf(string name, string version) =>
+        $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}/{version}")), 0, 6)}.{name}";
+
+    private static bool HasRoomFor(string name) => ObjectName.IsSegment(NameOf(name, ""));
+
+    private static string EntryOf(string dataset) => $"{dataset}/_dropped.json";
+
+    // No user has rights on the bin. What is written there, or from there, inherits the policy of its source.
+    private static void RunAsApp(string source, string target)
+    {
+        AccessContext.Leave();
+        DataFlow.Enter(new DataUse(DataFlow.Current?.By ?? "query", [DataUse.Dataset(source)], [DataUse.Dataset(target)]));
+    }
+
+    private bool IsExpired(DroppedEntry entry) => time.GetUtcNow() - entry.At > Retention;
+
+    private async Task<List<string>> ListAsync(string? name, CancellationToken ct) => (await _store.ListFoldersAsync(Container, Prefix, ct))
+        .FindAll(dataset => Contains(dataset) && (name is null || NameScope.Same(SchemaNames.WithoutPrefix(dataset), name)));
+
+    private async Task<DroppedEntry?> ReadEntryAsync(string dataset, CancellationToken ct) =>
+        await _store.FindJsonAsync<DroppedEntry>(Container, EntryOf(dataset), JsonSerializerOptions.Web, ct) is var (entry, _)
+            ? entry with { Dataset = dataset } : null;
+
+    // The entry comes first, so that a copy which is interrupted expires too.
+    private async Task<string> AddEntryAsync(string name, string version, string? creator, bool isView, CancellationToken ct)
+    {
+        var dataset = NameOf(name, version);
+        var owner = await datasets.Access.OwnerOfAsync(DataUse.Dataset(name), creator, ct);
+        var entry = new DroppedEntry(dataset, time.GetUtcNow(), isView, owner, (await AccessContext.FindUserAsync(ct))?.Name);
+        RunAsApp(name, dataset);
+        using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(entry, JsonSerializerOptions.Web));
+        await _store.WriteAsync(Container, EntryOf(dataset), json, WriteCondition.None, ct);
+        return dataset;
+    }
+
+    private async Task CopyAsync(Relation source, string target, string operation, CancellationToken ct)
+    {
+        RunAsApp(source.Name, target);
+        // The marks of earlier copies stay in a log, so each has its own.
+        var run = Contains(target) ? $"to/{target}" : source.Name;
+        var last = await datasets.Log.FindLastAsync(target, ct);
+        if (last is { IsDeleted: false })
+        {
+            if (TableCopy.IsOf(last, run)) return;
+            throw TableRename.Taken(target);
+        }
+
+        if (last is not null && !TableCopy.IsOf(last, run)) await _deletion.FinishAsync(last, settlesFor, ct);
+        if (source.Table is { } table) await new TableCopy(datasets, table, target, run) { Operation = operation }.CopyAsync(ct);
+        else if (!await ViewFiles.TryWriteAsync(_store, target, source.View!, replaces: false, ct)) throw TableRename.Taken(target);
+    }
+
+    private async Task DeleteAsync(string dataset, CancellationToken ct)
+    {
+        AccessContext.Leave();
+        DataFlow.Leave();
+        DeltaSnapshot? marked = null;
+        while (marked is null)
+            marked = await _deletion.MarkAsync(dataset, await datasets.Log.FindLastAsync(dataset, ct), DeletionScope.Folder, ct);
+        await _deletion.RemoveAsync(marked, settlesFor, ct);
+        // No log has the files of a copy that was interrupted.
+        var rest = await _store.ListAsync(Container, $"{dataset}/", ct).Where(one => DatasetFolders.IsTableFile(one.Path)).ToListAsync(ct);
+        await Concurrent.ForEachAsync(rest, file => AttemptFiles.DeleteAsync(_store, dataset, file.Path, ct), ct);
+    }
+
+    [GeneratedRegex(@"\Apg_dropped_[0-9a-f]{12}\.")]
+    private static partial Regex DroppedName();
+}

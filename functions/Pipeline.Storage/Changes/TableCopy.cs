@@ -1,0 +1,109 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Pipeline.Storage;
+
+/// <summary>Copies a table to another name, on the server or by links. Each method may run twice.</summary>
+/// <param name="datasets">The datasets.</param>
+/// <param name="table">The table.</param>
+/// <param name="name">The name of the copy.</param>
+/// <param name="run">Identifies the statement or the transaction.</param>
+internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, string name, string run)
+{
+    /// <summary>With the run, it marks a copy. Unlike a commit's id, it outlives the log's cleanup.</summary>
+    public const string AppId = "pipeline.rename/";
+
+    private const string Container = DatasetFolders.Container;
+
+    private readonly IObjectStore _store = datasets.Store;
+    private readonly DeltaTransaction _mark = new() { AppId = AppId + run, Version = table.Version };
+
+    /// <inheritdoc cref="RenamedLog.Operation"/>
+    public string Operation { get; init; } = "CLONE";
+
+    private RenamedLog Log => field ??= new(_store, datasets.Log, table, name, _mark) { Operation = Operation };
+
+    /// <summary>Whether a copy would have all that a table's log has.</summary>
+    public static bool IsPossible(DeltaSnapshot table) =>
+        TableRules.IsMaintained(table) && table.Files.Values.All(file => file.DeletionVector is null);
+
+    /// <summary>Whether a version was written by a run's copy, which may not be complete.</summary>
+    public static bool IsOf([NotNullWhen(true)] DeltaSnapshot? copy, string run) => copy?.Transactions.ContainsKey(AppId + run) == true;
+
+    /// <summary>A file in a table's folder that a copy would not have; null if there is none.</summary>
+    public static async Task<string?> FindForeignFileAsync(IObjectStore store, DeltaSnapshot table, CancellationToken ct)
+    {
+        var logged = table.Files.Keys.Concat(table.Removed.Keys).Select(key => DeltaPath.ToObject(table.Dataset, key.Path)).ToHashSet();
+        return await store.ListAsync(Container, $"{table.Dataset}/", ct).Select(file => file.Path).FirstOrDefaultAsync(
+            path => !logged.Contains(path) && !DatasetFolders.IsHiddenFile(path)
+                && (!DatasetFolders.IsTableFile(path) || DatasetUploads.IsRenamed(path)), ct);
+    }
+
+    /// <summary>The names of the files with a dataset's pseudonymised columns and its retention, as far as it has them.</summary>
+    public static async Task<List<string>> SettingsOfAsync(IObjectStore store, string dataset, CancellationToken ct)
+    {
+        List<string> names = [DatasetPseudonyms.FileName, DatasetRetention.FileName];
+        var found = await Concurrent.SelectAsync(names, setting => store.FindAsync(Container, $"{dataset}/{setting}", ct), ct);
+        return [.. names.Where((_, i) => found[i] is not null)];
+    }
+
+    /// <summary>Copies the table with its history and its settings, and returns the copy.</summary>
+    /// <exception cref="StorageException">The name is taken.</exception>
+    public async Task<DeltaSnapshot> CopyAsync(CancellationToken ct)
+    {
+        await CopyFilesAsync(ct);
+        foreach (var setting in await SettingsOfAsync(_store, table.Dataset, ct))
+            await ObjectCopies.StreamAsync(_store, Container, $"{table.Dataset}/{setting}", $"{name}/{setting}", ct);
+        if (ViewIndex.IsView(table.Metadata)) await new ViewIndex(_store).AddViewAsync(name, ct);
+        else await new ViewIndex(_store).AddTableAsync(name, ct);
+        if (!await datasets.Names.CreateAsync(name, () => Log.TryClaimAsync(ct), ct)) throw TableRename.Taken(name);
+        return await Log.WriteAsync(ct);
+    }
+
+    /// <summary>Copies the files of the latest version, and returns the actions that make a new table of them.</summary>
+    public async Task<List<DeltaAction>> CopyLatestAsync(CancellationToken ct)
+    {
+        var files = table.Files.Values.Select(file => file with { Tags = null, DataChange = true }).ToList();
+        await Concurrent.ForEachAsync(files, file => CopyAsync(file, ct), ct);
+        var added = files.Select(file => new DeltaAction { Add = file with { Path = Log.PathOf(file.Path) } });
+        return [new() { Protocol = table.Protocol }, new() { MetaData = Log.NewMetadata() }, .. added];
+    }
+
+    /// <summary>Copies the files of all versions that are retained.</summary>
+    public async Task CopyFilesAsync(CancellationToken ct)
+    {
+        var live = table.Files.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal);
+        var removed = table.Removed.Values.Where(file => !live.Contains(file.Path))
+            .Select(file => new DeltaAdd { Path = file.Path, Size = file.Size ?? -1, Tags = file.Tags });
+        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(file, ct), ct);
+        await Concurrent.ForEachAsync(removed, file => CopyIfRetainedAsync(file, ct), ct);
+    }
+
+    /// <summary>Puts the table's versions before the reservation of the new name, which goes on hiding them.</summary>
+    public async Task WriteHistoryAsync(DeltaSnapshot reservation, CancellationToken ct)
+    {
+        await new RenamedLog(_store, datasets.Log, table, name, _mark) { Reservation = reservation.Metadata }.WriteHiddenAsync(ct);
+        datasets.Log.Forget(name);
+    }
+
+    private async Task CopyIfRetainedAsync(DeltaAdd file, CancellationToken ct)
+    {
+        try
+        {
+            await CopyAsync(file, ct);
+        }
+        catch (ObjectNotFoundException)
+        {
+            // It was vacuumed or erased, so its versions cannot be read under either name.
+        }
+    }
+
+    private async Task CopyAsync(DeltaAdd file, CancellationToken ct)
+    {
+        var source = DeltaPath.ToObject(table.Dataset, file.Path);
+        var target = DeltaPath.ToObject(name, Log.PathOf(file.Path));
+        // A copy that is still pending on the server has no bytes.
+        if ((await _store.FindAsync(Container, target, ct))?.Length != file.Size) await _store.CopyAsync(Container, source, target, ct);
+        if (FileOrigin.WriterOf(file) is null) return;
+        await _store.CopyAsync(Container, FileOrigin.ListOf(table.Dataset, source), FileOrigin.ListOf(name, target), ct);
+    }
+}

@@ -1,0 +1,14 @@
+namespace Pipeline.Storage;
+
+/// <summary>What a <see cref="TableDeletion"/> removes.</summary>
+internal enum DeletionScope
+{
+    /// <summary>All that is in the folder.</summary>
+    Folder,
+
+    /// <summary>All but the plain view that has taken the table's name.</summary>
+    Table,
+
+    /// <summary>Only the log and the data files that it names.</summary>
+    Log,
+}

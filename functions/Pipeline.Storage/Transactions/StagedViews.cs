@@ -1,0 +1,48 @@
+using System.Text.Json;
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>A staged view is a commit that says that its name has no table, and holds the definition. The COMMIT writes its file.</summary>
+internal sealed class StagedViews(IObjectStore store, DeltaLog log)
+{
+    public const string Setting = "pipeline.stagedView";
+
+    /// <summary>The actions that stage a view.</summary>
+    public static IReadOnlyList<DeltaAction> ActionsOf(ViewDefinition view) =>
+        TableDeletion.Actions(DeletionScope.Table, (Setting, JsonSerializer.Serialize(view, JsonSerializerOptions.Web)));
+
+    /// <summary>The view of a staged commit; null if it has none.</summary>
+    public static ViewDefinition? Of(DeltaMetadata? metadata) => metadata?.Configuration.GetValueOrDefault(Setting) is { } json
+        ? JsonSerializer.Deserialize<ViewDefinition>(json, JsonSerializerOptions.Web) : null;
+
+    /// <summary>The value of <see cref="StagedTable.View"/>.</summary>
+    public async Task<string?> VersionOfAsync(string name, CancellationToken ct) =>
+        (await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct))?.ETag;
+
+    /// <summary>Writes or deletes the file of a view, if a commit does that. Returns false if the name's lock is gone.</summary>
+    public async Task<bool> TryPublishAsync(SquashedCommit commit, DeltaSnapshot locked, CancellationToken ct)
+    {
+        var path = ViewFiles.PathOf(locked.Dataset);
+        var head = await log.FindHeadAsync(locked.Dataset, ct);
+        if (head?.Version != locked.Version || head.Metadata.Id != locked.Metadata.Id) return false;
+        if (commit.View is not { } view)
+        {
+            if (commit is { Drops: true, Table.View: not null }) await store.DeleteAsync(DatasetFolders.Container, path, ct);
+            return true;
+        }
+
+        try
+        {
+            using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(view, JsonSerializerOptions.Web));
+            var condition = commit.Table.View is { } etag ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
+            await store.WriteAsync(DatasetFolders.Container, path, json, condition, ct);
+        }
+        catch (ConditionFailedException)
+        {
+            // Another reader has published it, or a statement that came after the COMMIT's check has replaced it.
+        }
+
+        return true;
+    }
+}
