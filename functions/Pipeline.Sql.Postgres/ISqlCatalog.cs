@@ -6,6 +6,9 @@ internal interface ISqlCatalog
     /// <summary>The columns of a table or view; null if there is none, which the database then reports.</summary>
     Task<IReadOnlyList<ColumnSchema>?> ColumnsAsync(TableName table, CancellationToken ct);
 
+    /// <summary>The columns of a table's primary key; none if it has none.</summary>
+    Task<IReadOnlyList<string>> PrimaryKeyAsync(TableName table, CancellationToken ct) => Task.FromResult<IReadOnlyList<string>>([]);
+
     /// <summary>The type of a DuckDB expression that reads no table; null if it does not bind.</summary>
     string? TypeOf(string expression);
 

@@ -18,6 +18,12 @@ internal sealed class PostgresTranslator(ISqlCatalog catalog, TranslationOptions
         var tables = new Dictionary<string, IReadOnlyList<ColumnSchema>?>();
         foreach (var table in statement.Tables.DistinctBy(table => table.Sql)) tables[table.Sql] = await catalog.ColumnsAsync(table, ct);
         var context = new TranslationContext(catalog, options, tables, ct) { DefinesColumns = statement.DefinesColumns };
+        if (sql.Contains("group", StringComparison.OrdinalIgnoreCase))
+        {
+            foreach (var table in statement.Tables.DistinctBy(table => table.Sql).Where(table => tables[table.Sql] is not null))
+                context.PrimaryKeys[table.Sql] = await catalog.PrimaryKeyAsync(table, ct);
+        }
+
         var translated = new StatementTranslator(context, tokens, statement).Translate();
         return new Translation(translated, context.Parameters.Types(), [.. context.Differences], context.Notices);
     }

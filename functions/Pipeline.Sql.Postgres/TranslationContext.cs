@@ -10,6 +10,7 @@ internal sealed class TranslationContext(
 
     private readonly List<(string Column, string Type)> _changedTypes = [];
     private readonly HashSet<string> _tableNames = new(StringComparer.OrdinalIgnoreCase);
+    private readonly SortedSet<string> _notices = new(StringComparer.Ordinal);
     private long _copiedCharacters;
 
     public ISqlCatalog Catalog => catalog;
@@ -25,7 +26,7 @@ internal sealed class TranslationContext(
 
     public SortedSet<string> Differences { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>One message for each type that columns have in place of the declared one.</summary>
+    /// <summary>What the user must be told, with one message for each type that columns have in place of the declared one.</summary>
     public List<string> Notices =>
     [
         .. _changedTypes.GroupBy(change => change.Type, change => SqlText.Name(Errors.Shorten(change.Column))).Select(columns =>
@@ -33,7 +34,13 @@ internal sealed class TranslationContext(
             var more = columns.Count() > MaxListedColumns ? $" and {columns.Count() - MaxListedColumns} more" : "";
             return $"The type of {string.Join(", ", columns.Take(MaxListedColumns))}{more} is {columns.Key}.";
         }),
+        .. _notices,
     ];
+
+    /// <summary>The columns of the primary key of each table that has one, if the statement groups rows.</summary>
+    public Dictionary<string, IReadOnlyList<string>> PrimaryKeys { get; } = [];
+
+    public void Notify(string notice) => _notices.Add(notice);
 
     public void ChangesType(string column, string type) => _changedTypes.Add((column, type));
 

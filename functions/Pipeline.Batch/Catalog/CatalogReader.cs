@@ -73,6 +73,14 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         }
     }
 
+    /// <summary>The columns of the primary key of a table, whose name may be in any case; none if it has none.</summary>
+    public async Task<IReadOnlyList<string>> PrimaryKeyAsync(string dataset, CancellationToken ct)
+    {
+        if (ConnectedName.Is(dataset) || await datasets.Names.ResolveAsync(dataset, ct) is not { } stored) return [];
+        var table = (await datasets.Relations.FindOrUnreadableAsync(stored, ct)).Table;
+        return TableConstraints.Of(table).Keys.FirstOrDefault(key => key.IsPrimary)?.Columns ?? [];
+    }
+
     /// <summary>The source, sink or view over a source that has a name, in any case; null if there is none.</summary>
     public async Task<ViewDefinition?> FindPartAsync(string dataset, CancellationToken ct) =>
         !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored

@@ -43,6 +43,9 @@ internal sealed partial class DialectTranslation(
         return columns is null && input.Dialect == QueryInput.Postgres ? await describe($"FROM {table.Sql}") : columns;
     }
 
+    public async Task<IReadOnlyList<string>> PrimaryKeyAsync(TableName table, CancellationToken ct) =>
+        table.Version.Length == 0 ? await catalog.PrimaryKeyAsync(await names.FindAsync(table.Parts, input.Session, ct), ct) : [];
+
     public string? TypeOf(string expression)
     {
         using var binder = new QueryBinder([]);

@@ -17,6 +17,8 @@ internal sealed class ExpressionTranslator(TranslationContext context, Scope sco
     {
         SqlNesting.EnsureStack();
         var value = Dispatch(expression);
+        if (expression is FunctionCall { Over: null } call && FunctionCatalogue.Instance.Aggregates.Contains(call.Name))
+            scope.Aggregates.Add(value.Sql);
         if (MayLoseType(value)) value = value with { Sql = Value.Cast(value.Sql, value.Type).Sql };
         context.Count(value.Sql);
         // The operands of a key are out of reach after grouping.

@@ -68,6 +68,12 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
         if (cte is not null) context.Declare(table.Parts[0]);
         var rows = cte is null ? Stored(table) : cte with { Sql = table.Quoted };
         var aliased = Aliased(rows, source.Alias ?? new TableAlias(table.Parts[^1], []));
+        if (cte is null && context.PrimaryKeys.GetValueOrDefault(table.Sql) is [_, ..] key)
+        {
+            var columns = aliased.Columns.Where((_, i) => key.Contains(rows.Columns[i].Name));
+            aliased = aliased with { Relations = [aliased.Relations[0] with { PrimaryKey = [.. columns] }] };
+        }
+
         return aliased with { Sql = source.Alias is null && table.Parts.Count == 1 ? table.Sql : aliased.Sql + table.Version };
     }
 

@@ -11,6 +11,9 @@ internal sealed record Relation(string Alias, IReadOnlyList<Column> Columns, boo
 {
     /// <summary>The only column of a function, for which its alias stands, too.</summary>
     public Column? Scalar { get; init; }
+
+    /// <summary>The columns of its primary key; none if it has none.</summary>
+    public IReadOnlyList<Column> PrimaryKey { get; init; } = [];
 }
 
 /// <summary>A translated item of a FROM clause.</summary>
@@ -49,6 +52,9 @@ internal sealed class Scope(Scope? outer, Source source)
 
     /// <summary>The SQL of the query's GROUP BY keys.</summary>
     public HashSet<string> GroupKeys { get; } = [];
+
+    /// <summary>The SQL of the query's aggregates.</summary>
+    public HashSet<string> Aggregates { get; } = [];
 
     /// <summary>The items of the select list so far. In DuckDB, other expressions may use their names.</summary>
     public List<Column> Outputs { get; } = [];

@@ -27,11 +27,26 @@ internal sealed class SelectTranslator
         var keys = new OutputKeys(_expressions, _isOpen);
         var from = _select.From.Count == 0 ? "" : $" FROM {_scope.Source.Sql}";
         var where = Clause("WHERE", _select.Where);
-        var groupKeys = _select.GroupBy.Zip(computedKeys, (key, value) => value is null ? keys.GroupKey(key) : OutputKeys.GroupKey(value));
-        var groupBy = _select.GroupBy.Count == 0 ? "" : $" GROUP BY {string.Join(", ", groupKeys)}";
-        var sql = $"SELECT {Distinct(keys)}{string.Join(", ", _items.DefaultIfEmpty("1"))}{from}{where}{groupBy}"
-            + Clause("HAVING", _select.Having) + Clause("QUALIFY", _select.Qualify) + _select.Sample + keys.OrderBy(_select.OrderBy);
-        return new BoundQuery(sql, _scope.Outputs, _isOpen);
+        List<string> groupKeys =
+            [.. _select.GroupBy.Zip(computedKeys, (key, value) => value is null ? keys.GroupKey(key) : OutputKeys.GroupKey(value))];
+        var head = $"SELECT {Distinct(keys)}{string.Join(", ", _items.DefaultIfEmpty("1"))}";
+        var tail = Clause("HAVING", _select.Having) + Clause("QUALIFY", _select.Qualify) + _select.Sample + keys.OrderBy(_select.OrderBy);
+        var groupBy = groupKeys.Count == 0 ? "" : $" GROUP BY {string.Join(", ", [.. groupKeys, .. Determined(groupKeys, head + tail)])}";
+        return new BoundQuery($"{head}{from}{where}{groupBy}{tail}", _scope.Outputs, _isOpen);
+    }
+
+    // The columns that are used outside of aggregates, and that have one value in each group because their primary key is grouped.
+    private List<string> Determined(List<string> groupKeys, string sql)
+    {
+        var byPosition = _scope.Outputs.Where((_, i) => !_isOpen && groupKeys.Contains(SqlText.Number(i + 1)));
+        HashSet<string> grouped = [.. groupKeys, .. byPosition.Select(column => column.Value.Sql)];
+        var candidates = _scope.Source.Relations
+            .Where(table => table.PrimaryKey.Count > 0 && table.PrimaryKey.All(column => grouped.Contains(column.Value.Sql)))
+            .SelectMany(table => table.Columns.Select(column => column.Value.Sql)).Except(grouped).ToList();
+        // As a key of every grouping set, a column would no longer be null in those that leave it out.
+        if (candidates.Count == 0 || _select.GroupBy.Any(key => key is GroupingSet)) return [];
+        foreach (var aggregate in _scope.Aggregates) sql = sql.Replace(aggregate, "", StringComparison.Ordinal);
+        return candidates.FindAll(column => sql.Contains(column, StringComparison.Ordinal));
     }
 
     private string Clause(string keyword, Expr? condition) => condition is null ? "" : $" {keyword} {_expressions.Condition(condition)}";

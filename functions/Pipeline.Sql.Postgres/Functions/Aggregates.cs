@@ -81,6 +81,7 @@ internal static class Aggregates
         {
             Kind.Int2 or Kind.Int4 or Kind.Bool => Value.Cast(sum, SqlType.Int8),
             Kind.Int8 => new Value(sum, SqlType.FromDuckDb("HUGEINT")),
+            Kind.Numeric when type.IsRounded => new Value(sum, SqlType.Rounded(type.Scale)),
             Kind.Numeric => new Value(sum, SqlType.Decimal(SqlType.MaxPrecision, type.Scale) with { PrintsAlike = type.PrintsAlike }),
             Kind.Float4 => Value.Cast(sum, type),
             _ => new Value(sum, type) { Exact = call[0].Exact is { } exact ? () => ExactSum(call, exact()) : null },
@@ -107,7 +108,7 @@ internal static class Aggregates
             return TimeOperators.Divide(SumOfIntervals(call), count);
         }
 
-        return call[0].Type.IsExact ? Moment(call) with { Exact = Numerics.Quotient(Sum(call), count).Exact } : Moment(call);
+        return call[0].Type.IsExact ? Decimals.Quotient(Sum(call), count) : Moment(call);
     }
 
     private static Value Moment(Call call) =>

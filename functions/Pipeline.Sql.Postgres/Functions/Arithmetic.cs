@@ -8,7 +8,7 @@ internal static class Arithmetic
     // DuckDB keeps the result of two DECIMALs of up to this many digits in 64 bits, and fails if it overflows.
     private const int NarrowPrecision = 18;
 
-    // A larger factor would make the last place of a quotient visible.
+    // A larger factor would make the last place of a cast float visible.
     private const int MaxExactFactorDigits = 4;
     private const int MaxExactScale = 22;
 
@@ -26,7 +26,11 @@ internal static class Arithmetic
 
         if (name == "%") return Remainder(left, right);
         if (!left.Type.IsExact || !right.Type.IsExact) return Approximately(name, left, right);
-        return name == "/" ? Numerics.Quotient(left, right) : Exactly(name, left, right, widens: !context.DefinesColumns);
+        if (name == "/") return Decimals.Quotient(left, right);
+        if (name != "*" || !IsTooLong(left.Type, right.Type)) return Exactly(name, left, right, widens: !context.DefinesColumns);
+        var product = Decimals.RoundedProduct(left, right);
+        if (!left.Type.IsRounded && !right.Type.IsRounded) context.Notify($"A product is rounded to {product.Type.Scale} decimal places.");
+        return product;
     }
 
     public static Value Negate(Value value)
@@ -47,6 +51,10 @@ internal static class Arithmetic
         return new Value(Let(divisor, x => Errors.FailIf($"{x} = 0{hasDividend}", "division by zero", x.Sql)), divisor.Type);
     }
 
+    // Whether the decimal places of a product would crowd out its integer digits.
+    private static bool IsTooLong(SqlType one, SqlType other) => one.Precision + other.Precision > SqlType.MaxPrecision
+        && one.Scale + other.Scale > Decimals.MaxProductScale && Math.Max(one.Scale, other.Scale) <= Decimals.MaxProductScale;
+
     private static Value OfIntegers(string name, Value left, Value right, SqlType type, TranslationContext context)
     {
         if (name == "/") context.Differs("The quotient of two integers is an integer");
@@ -62,8 +70,14 @@ internal static class Arithmetic
         var other = Numerics.Convert(right, SqlType.AnyNumeric).Type;
         var scale = name == "*" ? one.Scale + other.Scale : Math.Max(one.Scale, other.Scale);
         var digits = name == "*" ? one.IntegerDigits + other.IntegerDigits : Math.Max(one.IntegerDigits, other.IntegerDigits) + 1;
-        var type = SqlType.Decimal(digits + scale, scale) with { PrintsAlike = one.PrintsAlike && other.PrintsAlike };
+        var type = SqlType.Decimal(digits + scale, scale) with
+        {
+            PrintsAlike = one.PrintsAlike && other.PrintsAlike,
+            IsRounded = one.IsRounded || other.IsRounded,
+        };
         if (!widens) return new Value($"({left} {name} {right})", type);
+        // To fit a sum into 38 digits, DuckDB must not drop places.
+        if (name != "*" && digits + scale > SqlType.MaxPrecision) return Value.Cast($"{left.As(type)} {name} {right.As(type)}", type);
         var wide = type.Precision > NarrowPrecision ? SqlType.Decimal(SqlType.MaxPrecision, one.Scale) : one;
         return Value.Cast($"{left.As(wide)} {name} {right.As(other)}", type);
     }

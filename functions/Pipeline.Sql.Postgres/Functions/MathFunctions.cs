@@ -51,7 +51,8 @@ internal static class MathFunctions
     private static Value Round(Call call)
     {
         var places = (int)Math.Clamp(long.Parse(call.Constant(1, "0"), CultureInfo.InvariantCulture), -100, 100);
-        if (call[0].Kind == Kind.Approximate) call.Context.Differs("A quotient or average of numerics is rounded as a decimal");
+        if (call[0].Kind == Kind.Approximate || call[0].Type.IsRounded)
+            call.Context.Differs("A quotient or average of numerics is rounded as a decimal");
         var value = Numerics.ToDecimal(call[0], places);
         var scale = Math.Max(0, places);
         // DuckDB keeps the precision, which rounding 99 to 100 exceeds.

@@ -55,7 +55,12 @@ internal sealed class ExpressionParser
     {
         SqlNesting.EnsureStack();
         var left = Prefixed();
-        while (NextLevel() is var level && level > floor) left = Infix(left, level);
+        for (var depth = 0; NextLevel() is var level && level > floor; left = Infix(left, level))
+        {
+            // Each operator nests all before it, and translating such a chain only to have it rejected takes quadratic time.
+            if (level is Level.Sum or Level.Product && ++depth > SqlParser.MaxDepth) throw SqlNesting.TooDeep();
+        }
+
         return left;
     }
 

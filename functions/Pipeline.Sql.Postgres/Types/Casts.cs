@@ -70,7 +70,8 @@ internal sealed class Casts(TranslationContext context)
     {
         if (!number.Type.IsExact) return number.Kind != column.Kind && column.Kind != Kind.Float8;
         // A column that was declared without a scale would keep all digits in PostgreSQL, so it rejects those that it cannot keep.
-        if (column.IsExact) return number.Type.Scale > column.Scale && column.DuckDb != SqlType.StoredNumeric.DuckDb;
+        if (column.IsExact)
+            return number.Type.Scale > column.Scale && (number.Type.IsRounded || column.DuckDb != SqlType.StoredNumeric.DuckDb);
         return (number.Constant?.Count(char.IsAsciiDigit) ?? number.Type.Precision) > Numerics.DigitsOf(column);
     }
 
@@ -91,8 +92,11 @@ internal sealed class Casts(TranslationContext context)
         var scale = Math.Max(one.Scale, other.Scale);
         return other.Kind switch
         {
-            Kind.Numeric =>
-                SqlType.Decimal(Math.Max(one.IntegerDigits, other.IntegerDigits) + scale, scale) with { PrintsAlike = printsAlike },
+            Kind.Numeric => SqlType.Decimal(Math.Max(one.IntegerDigits, other.IntegerDigits) + scale, scale) with
+            {
+                PrintsAlike = printsAlike,
+                IsRounded = one.IsRounded || other.IsRounded,
+            },
             Kind.Approximate => other,
             Kind.Json => other with { PrintsAlike = printsAlike },
             _ => other.Base,

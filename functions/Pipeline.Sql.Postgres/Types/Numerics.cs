@@ -4,19 +4,19 @@ using static Pipeline.Sql.Postgres.Lambdas;
 namespace Pipeline.Sql.Postgres;
 
 /// <summary>
-/// PostgreSQL's <c>numeric</c>, which has any number of digits. Where the scale of a result is known, it is a DECIMAL, exact up to 38
-/// digits and an error beyond. Where PostgreSQL chooses a scale for each value, as for a quotient, it is a DOUBLE. Rounding that DOUBLE
-/// would turn 1.005 into 1.00, so it is rounded from the operands in decimal arithmetic, or else from its 15 reliable digits.
+/// PostgreSQL's <c>numeric</c>, which has any number of digits. It is a DECIMAL, exact up to 38 digits and an error beyond; see also
+/// <see cref="Decimals"/>. A root, a logarithm or a cast float is a DOUBLE. Rounding that would turn 1.005 into 1.00, so it is rounded
+/// from its 15 reliable digits.
 /// </summary>
 internal static class Numerics
 {
     private const int ReliableDigits = 15;
-    private const int QuotientScale = 16;
+    private const int QuotientScale = Decimals.QuotientScale;
 
-    // Beyond this, scaling an operand to an integer could overflow.
+    // Up to this scale, a DECIMAL is cast to a DOUBLE directly.
     private const int MaxOperandScale = 6;
 
-    // Rounding to more places than this would show the errors that sums and products of quotients collect.
+    // Rounding to more places than this would show the errors that sums and products of floats collect.
     private const int MaxExactPlaces = 10;
 
     private static readonly SqlType s_quotient = SqlType.Decimal(SqlType.MaxPrecision, QuotientScale);
@@ -59,32 +59,12 @@ internal static class Numerics
         return Value.Cast(digits, SqlType.Approximate);
     }
 
-    /// <summary>The quotient of two exact numbers. The divisor has been checked for zero.</summary>
-    public static Value Quotient(Value dividend, Value divisor)
-    {
-        // The quotient of two integers is correctly rounded, so equal fractions give equal doubles.
-        var scale = Math.Max(dividend.Type.Scale, divisor.Type.Scale);
-        var quotient = new Value($"({Scaled(dividend)} / {Scaled(divisor)})", SqlType.Approximate);
-        if (divisor.Type.Scale > MaxOperandScale || dividend.Type.Scale > QuotientScale) return quotient;
-        return quotient with { Exact = Exact };
-
-        string Scaled(Value value) => scale is 0 or > MaxOperandScale ? Convert(value, SqlType.Float8).Sql
-            : $"round({value.As(SqlType.Float8)} * {PowerOfTen(scale)})";
-
-        Value Exact()
-        {
-            var shift = PowerOfTen(QuotientScale + 1 + divisor.Type.Scale - dividend.Type.Scale);
-            var digits = $"CAST({Unscaled(dividend)} * {shift} // {Unscaled(divisor)} AS DECIMAL(38,0))";
-            return Value.Cast($"{digits} * {PowerOfTen(-QuotientScale - 1)}", s_quotient);
-        }
-    }
-
     /// <summary>The quotient of two numerics without its fraction.</summary>
     public static Value WholeQuotient(Value dividend, Value divisor)
     {
         Value[] operands = [ToDecimal(dividend, 0), ToDecimal(divisor, 0)];
         var common = SqlType.Decimal(SqlType.MaxPrecision, operands.Max(operand => operand.Type.Scale));
-        var sql = string.Join(" // ", operands.Select(operand => Unscaled(operand.As(common))));
+        var sql = string.Join(" // ", operands.Select(operand => Decimals.Unscaled(operand.As(common))));
         return Value.Cast(sql, SqlType.Decimal(SqlType.MaxPrecision, 0));
     }
 
@@ -103,9 +83,6 @@ internal static class Numerics
         var digits = value.Constant?.TrimStart('-').Length ?? value.Type.Precision;
         return value.As(SqlType.Decimal(digits, 0)) with { Constant = value.Constant };
     }
-
-    private static string Unscaled(Value value) =>
-        value.Type.Scale == 0 ? $"CAST({value} AS HUGEINT)" : $"CAST(replace(CAST({value} AS VARCHAR), '.', '') AS HUGEINT)";
 
     /// <summary>How many digits of a float PostgreSQL trusts.</summary>
     public static int DigitsOf(SqlType type) => type.Kind == Kind.Float4 ? 6 : ReliableDigits;

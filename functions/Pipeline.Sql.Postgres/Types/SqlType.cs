@@ -15,7 +15,7 @@ internal enum Kind
     Int8,
     Numeric,
 
-    /// <summary>A numeric without a fixed scale, such as a quotient, held as a DOUBLE: see <see cref="Numerics"/>.</summary>
+    /// <summary>A numeric without a fixed scale, such as a root, held as a DOUBLE: see <see cref="Numerics"/>.</summary>
     Approximate,
     Float4,
     Float8,
@@ -80,6 +80,9 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
     /// <summary>False if PostgreSQL may print a value with other trailing zeros or spaces. Then it cannot become text.</summary>
     public bool PrintsAlike { get; init; } = true;
 
+    /// <summary>Whether it is a numeric whose last places are rounded already, as those of a quotient.</summary>
+    public bool IsRounded { get; init; }
+
     public int IntegerDigits => Precision - Scale;
 
     public bool IsInteger => Kind is >= Kind.Int2 and <= Kind.Int8;
@@ -123,6 +126,9 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
         return new SqlType(Kind.Numeric, $"DECIMAL({precision},{scale})") { Precision = precision, Scale = scale };
     }
 
+    /// <summary>The type of a quotient, or of a product that is rounded.</summary>
+    public static SqlType Rounded(int scale) => Decimal(MaxPrecision, scale) with { IsRounded = true, PrintsAlike = false };
+
     public static SqlType ArrayOf(SqlType element) => new(Kind.Array, $"{element.DuckDb}[]") { Element = element };
 
     /// <summary>The type with a name in PostgreSQL's catalog, such as <c>int4</c>; null for other names.</summary>
@@ -154,5 +160,6 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
     private static SqlType? DecimalOf(string text) =>
         text.Split('(', ',', ')') is [_, var first, var second, _]
         && byte.TryParse(first, CultureInfo.InvariantCulture, out var precision)
-        && byte.TryParse(second, CultureInfo.InvariantCulture, out var scale) ? Decimal(precision, scale) : null;
+        && byte.TryParse(second, CultureInfo.InvariantCulture, out var scale)
+            ? Decimal(precision, scale) with { IsRounded = (precision, scale) == (MaxPrecision, Decimals.QuotientScale) } : null;
 }

@@ -45,7 +45,7 @@ public sealed class BorderTests(DialectSite site)
     [InlineData(@"select s ~ '(a)\1' from t", "0A000", @"\1")]
     [InlineData("select (n / 3)::text from t", "0A000", "without a fixed scale")]
     [InlineData("select round(sqrt(n), 20) from t where k = 1", "0A000", "15 digits")]
-    [InlineData("select k from t where b / 1.0 = 9007199254740992", "0A000", "15 digits")]
+    [InlineData("select k from t where b::float8::numeric = 9007199254740992", "0A000", "15 digits")]
     [InlineData("select count(*) from t group by interval '1 day' - k * interval '1 hour'", "0A000", "different signs")]
     [InlineData("select (select count(*) from u \"T\" where \"T\".i = t.i) from t", "0A000", "their case")]
     [InlineData("select (select count(*) from (select 1 as \"K\") x where k = 1) from t", "0A000", "their case")]
