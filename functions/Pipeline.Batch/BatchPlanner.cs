@@ -9,7 +9,7 @@ namespace Pipeline.Batch;
 public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, BatchScoring scoring, BatchPublisher publisher)
 {
     /// <summary>Finds the values of a PIVOT that lists none; without it, such a query is rejected.</summary>
-    internal PivotValues? Pivots { get; init; }
+    internal PlanningQueries? Pivots { get; init; }
 
     /// <summary>Gives the rows of information_schema. It is resolved late, because it plans the queries of views.</summary>
     internal Lazy<CatalogReader>? Catalog { get; init; }

@@ -17,14 +17,14 @@ public static class BatchServices
         .AddSingleton(provider => AzurePrices.Read(provider.GetService<IConfiguration>()))
         .AddSingleton<ISpecExpander, BatchExpander>()
         .AddSingleton<IStepBinder, StepBinder>()
-        .AddSingleton<PivotValues>()
+        .AddSingleton<PlanningQueries>()
         .AddSingleton<CatalogReader>()
         .AddSingleton(provider => new BatchPlanner(
             provider.GetRequiredService<DatasetCatalog>(), provider.GetRequiredService<QueryPlanner>(),
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
             Disk = TaskDisk.Of(provider.GetService<IConfiguration>()),
-            Pivots = provider.GetRequiredService<PivotValues>(),
+            Pivots = provider.GetRequiredService<PlanningQueries>(),
             Catalog = new Lazy<CatalogReader>(provider.GetRequiredService<CatalogReader>),
             Slots = provider.GetService<TaskPlacement>() is { } placement
                 ? new ClusterSlots(placement, provider.GetRequiredService<TimeProvider>()) : null,

@@ -14,6 +14,8 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
         new("COPY INTO t FROM 'lake:inbox'", "Loads the files of a folder that it has not loaded before.", Pages.Connections),
     ];
 
+    protected override string Alias => _insert.Alias;
+
     public override TransactionMode TransactionMode => _insert.Load is null ? TransactionMode.Stages : TransactionMode.Outside;
 
     public override string CommandOf(BatchSpec spec) => _insert.Load is null ? "INSERT" : LoadClause.Keywords;
@@ -49,9 +51,7 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
     protected override async Task<LoweredQuery> LowerAsync(
         QueryLowering lowering, LoweredQuery job, DatasetSnapshot dataset, StatementTarget target, CancellationToken ct)
     {
-        var filled = DefaultValues.Fill(_insert, target);
-        var inserted = await InsertedRows.BindAsync(filled, sql => lowering.DescribeAsync(job, sql, ct));
-        var query = job.With(ChangeQuery.Of(filled, target, inserted));
+        var query = job.With(await new InsertLowering(lowering, job, dataset, target).LowerAsync(_insert, ct));
         return query with
         {
             Spec = query.Spec with { Output = query.Spec.Output! with { PartitionBy = dataset.PartitionColumns } },

@@ -15,6 +15,8 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
         new("MERGE INTO t USING s USING (id) WHEN MATCHED THEN UPDATE", "Inserts, updates and deletes rows by a source.", Pages.Statements),
     ];
 
+    protected override string Alias => _merge.Alias;
+
     public override TransactionMode TransactionMode => TransactionMode.Stages;
 
     public override string CommandOf(BatchSpec spec) => _merge.Operation;
@@ -25,6 +27,7 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
     {
         // The general form comes first, because it checks the statement.
         var changes = await base.PlanAsync(lowering, job, ct);
+        if (_merge.Returning is not null) return changes;
         return await PartitionDelete.TryLowerAsync(lowering, job, _merge, ct) ?? changes;
     }
 
@@ -41,7 +44,12 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
         return (new MergeHandler(spelledOut), SchemaEvolution.Changes(spelledOut, source, target));
     }
 
-    protected override async Task<LoweredQuery> LowerAsync(
+    protected override Task<LoweredQuery> LowerAsync(
+        QueryLowering lowering, LoweredQuery job, DatasetSnapshot dataset, StatementTarget target, CancellationToken ct) =>
+        ToChangeSetAsync(lowering, job, dataset, target, ct);
+
+    /// <summary>The job with the query of the statement's change set.</summary>
+    public async Task<LoweredQuery> ToChangeSetAsync(
         QueryLowering lowering, LoweredQuery job, DatasetSnapshot dataset, StatementTarget target, CancellationToken ct)
     {
         var others = job.Tables.Where(other => !NameScope.Same(other.Schema.Name, _merge.Target));

@@ -9,7 +9,10 @@ internal sealed class NoticeHandler(NoticeStatement notice) : WriteHandler(notic
     private readonly NoticeStatement _notice = notice;
 
     public static IReadOnlyList<StatementForm> Forms =>
-        [new("CREATE INDEX ON t (n)", "Has no effect, and warns of that. So do DROP INDEX and ANALYZE.", Pages.Tables)];
+    [
+        new("CREATE INDEX ON t (n)", "Has no effect, and warns of that. So do DROP INDEX and ANALYZE.", Pages.Tables),
+        new("CREATE SEQUENCE s", "Has no effect either: an identity column counts by itself.", Pages.Tables),
+    ];
 
     public override TransactionMode TransactionMode => TransactionMode.Reads;
 

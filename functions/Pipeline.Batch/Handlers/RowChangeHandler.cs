@@ -8,6 +8,9 @@ internal abstract class RowChangeHandler(WriteStatement statement) : RelationHan
 {
     private readonly WriteStatement _statement = statement;
 
+    /// <summary>The name by which its expressions refer to the table.</summary>
+    protected abstract string Alias { get; }
+
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {
         var name = job.Spec.Output!.Dataset;
@@ -17,7 +20,13 @@ internal abstract class RowChangeHandler(WriteStatement statement) : RelationHan
         var pseudonyms = await lowering.Datasets.Relations.FindPseudonymsAsync(name, ct);
         var target = ChangeSet.TargetOf(dataset, table, pseudonyms.Columns, _statement);
         var (handler, evolved) = await EvolveAsync(lowering, job, target, ct);
-        if (evolved.Count == 0) return await lowering.ResolveAsync(await handler.LowerAsync(lowering, job, dataset, target, ct), ct);
+        if (evolved.Count == 0)
+        {
+            job = await lowering.ResolveAsync(await handler.LowerAsync(lowering, job, dataset, target, ct), ct);
+            if (_statement.Returning is not { } list) return job;
+            var returned = await ReturnedRows.PlanAsync(lowering.Queries, job.Statement!, target, Alias, list, ct);
+            return job with { Statement = job.Statement! with { Returning = returned } };
+        }
 
         evolved = evolved.ConvertAll(column => column with { Type = DeltaColumn.Of("", column.Type).SqlType });
         dataset = dataset.With(evolved);

@@ -26,6 +26,7 @@ internal abstract class StatementHandler
         ShowCreate show => new ShowCreateHandler(show),
         ShowGrants show => new ShowGrantsHandler(show),
         CopyStatement copy => new ExportHandler(copy),
+        InsertStatement { Conflict: { } conflict } upsert => new UpsertHandler(upsert, conflict),
         InsertStatement insert => new InsertHandler(insert),
         MergeStatement merge => new MergeHandler(merge),
         CreateStatement create => new CreateTableHandler(create),

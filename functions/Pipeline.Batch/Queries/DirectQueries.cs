@@ -31,11 +31,13 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     internal async Task<IReadOnlyList<ResultColumn>> DescribeAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         var read = BatchSpec.Read(spec);
-        if (!read.Handler.IsQuery) throw new SpecException("/query", "Only a SELECT can be described.");
+        if (!read.Handler.IsQuery && read.Statement?.Returning is null)
+            throw new SpecException("/query", "Only a SELECT can be described, or a statement with RETURNING.");
         // As one task, which takes the least planning.
         spec.Keep(read with { Options = read.Options with { TaskSize = long.MaxValue / 4, ShufflePartitions = null } });
         var job = await planner.LowerAsync(spec, cancellationToken) with { IsOnlyDescribed = true };
-        return [.. (await planner.PlanAsync(job, null, cancellationToken)).Written().Select(c => new ResultColumn(c.Name, c.Type))];
+        var plan = await planner.PlanAsync(job, null, cancellationToken);
+        return [.. (plan.Statement?.Returning?.Columns ?? plan.Written()).Select(c => new ResultColumn(c.Name, c.Type))];
     }
 
     /// <summary>Opens a query's tables and inlines its views, once for a spec; null if it is a statement.</summary>

@@ -30,7 +30,7 @@ internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, Time
     {
         if (plan is { Stages.Count: 0, Checks: null, Target.IsQuick: true }) return await StoreAsync(plan, run, ct);
         if (plan is not { Stages.Count: 0, Score: null, Target: ISmallWriteTarget target, Output.Dataset: var dataset }
-            || target.BytesOf(plan) > MaxBytes || await relations.HasPseudonymsAsync(dataset, ct))
+            || plan.Statement?.Returning is not null || target.BytesOf(plan) > MaxBytes || await relations.HasPseudonymsAsync(dataset, ct))
             return (await plans.WriteAsync(run, plan, ct), null);
 
         var files = new AttemptFiles(_store, publisher.Datasets.Footers, dataset);

@@ -15,7 +15,8 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
         if (job.Kind != "batch") return null;
         var spec = job.Once(BatchSpec.Read);
         if (spec.Statement is ViewStatement { Query: null } or MergeStatement { EvolvesSchema: true } or InsertStatement { Load: not null }
-            or CatalogStatement { IsDefinition: false } or UntargetedStatement or { Stream: not null })
+            or CatalogStatement { IsDefinition: false } or UntargetedStatement or { Stream: not null }
+            or InsertStatement { Conflict: not null })
             return null;
         try
         {
@@ -41,7 +42,7 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
     private async Task<IReadOnlyList<ColumnSchema>?> BindAsync(
         BatchSpec spec, List<OpenTable> tables, IReadOnlyDictionary<string, IReadOnlyList<ColumnSchema>?> written, CancellationToken ct)
     {
-        var lowering = new QueryLowering(datasets, publisher.Tables, queries, pivots: null, forJob: false);
+        var lowering = new QueryLowering(datasets, publisher.Tables, queries, reader: null, forJob: false);
         var job = new LoweredQuery(spec, tables, null, e => e.Message);
         if (spec.Handler is RowChangeHandler rows)
         {

@@ -127,7 +127,7 @@ internal sealed class CatalogCommands(
     private async Task CheckRenameAsync(DeltaSnapshot table, string name, CancellationToken ct)
     {
         await Rename.CheckAsync(table, name, ct);
-        await datasets.Access.EnsureMayTakeNameAsync(DataUse.Dataset(name), ct);
+        await new Ownership(datasets, tables).EnsureMayRenameToAsync(name, ct);
         var schedules = new TableSchedules(datasets);
         if (await schedules.FindAsync(table, ct) is not null)
             await schedules.EnsureNameIsFreeAsync(name, isView: Relation.Of(table) is RefreshedView, ct);
@@ -177,10 +177,20 @@ internal sealed class CatalogCommands(
         return new StatementResult(0, 0, rows, after?.Version);
     }
 
-    private async Task<TableChange?> ChangeAsync(CatalogCommand command, DeltaSnapshot table, CancellationToken ct) =>
-        command.Statement.ClusterBy is { } names ? ClusterBy(table, names, command.Statement.Operation)
-        : command.Statement.Action != CatalogAction.Truncate ? await Columns.PlanAsync(table, command.Statement, command.Type, ct)
-        : table.Files.Count > 0 ? new TableChange(command.Statement.Operation) { Removed = [.. table.Files.Values] } : null;
+    private async Task<TableChange?> ChangeAsync(
+        CatalogCommand command, DeltaSnapshot table, CancellationToken ct) => command.Statement switch
+        {
+            { ClusterBy: { } names } => ClusterBy(table, names, command.Statement.Operation),
+            { Action: CatalogAction.Truncate } => Truncate(table, command.Statement),
+            _ => await Columns.PlanAsync(table, command.Statement, command.Type, ct),
+        };
+
+    private static TableChange? Truncate(DeltaSnapshot table, CatalogStatement statement)
+    {
+        var change = new TableChange(statement.Operation) { Removed = [.. table.Files.Values] };
+        if (statement.RestartsIdentity && IdentityCounters.AreIn(table)) return IdentityCounters.Restarting(change);
+        return table.Files.Count > 0 ? change : null;
+    }
 
     private static TableChange? ClusterBy(DeltaSnapshot table, IReadOnlyList<string> names, string operation)
     {

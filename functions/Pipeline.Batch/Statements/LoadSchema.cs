@@ -44,8 +44,10 @@ internal sealed class LoadSchema(DatasetCatalog datasets, string source, FileLis
         var defaults = new Dictionary<string, string>();
         foreach (var column in target.Columns.Where(own => own.Default is not null))
         {
-            await ColumnDefaults.CheckAsync(column.Name, column.Default!, ct);
-            defaults[column.Name] = StoredExpression.AsType(column.Default!, column.Type);
+            var value = IdentityColumn.Is(column.Default)
+                ? $"error({SqlText.Literal(IdentityColumn.OnlyForInsert(column.Name))})" : column.Default!;
+            await ColumnDefaults.CheckAsync(column.Name, value, ct);
+            defaults[column.Name] = StoredExpression.AsType(value, column.Type);
         }
 
         return defaults;

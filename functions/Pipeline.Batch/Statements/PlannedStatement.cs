@@ -23,6 +23,10 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedFlush? Flush { get; init; }
 
+    /// <summary>Its RETURNING; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReturnedRows? Returning { get; init; }
+
     /// <summary>For an UNDROP, what is done.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedUndrop? Undrop { get; init; }

@@ -11,9 +11,10 @@ namespace Pipeline.Batch;
 /// <param name="datasets">The datasets, as the statement sees them.</param>
 /// <param name="tables">Commits to them.</param>
 /// <param name="queries">Binds queries.</param>
-/// <param name="pivots">Finds the values of a PIVOT that lists none; null leaves them open.</param>
+/// <param name="reader">Runs the queries that a plan depends on; null leaves the values of a PIVOT open.</param>
 /// <param name="forJob">Whether the job is about to run, and not only checked.</param>
-internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tables, QueryPlanner queries, PivotValues? pivots, bool forJob)
+internal sealed class QueryLowering(
+    DatasetCatalog datasets, TableCommitter tables, QueryPlanner queries, PlanningQueries? reader, bool forJob)
 {
     /// <summary>Describes views.</summary>
     public Lazy<CatalogReader>? Catalog { get; init; }
@@ -78,14 +79,26 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
 
     /// <summary>The columns of SQL that was generated from a part of the statement, which may not have all of its parameters.</summary>
     /// <exception cref="SqlException">It does not fit the job's tables.</exception>
-    public async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(LoweredQuery query, string sql, CancellationToken ct)
+    public async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(LoweredQuery query, string sql, CancellationToken ct) =>
+        (await PlanPartAsync(query, sql, ct)).Plan.Result;
+
+    /// <summary>Runs such SQL, whose result is one number.</summary>
+    /// <exception cref="SqlException">It reads too much, or it fails.</exception>
+    public async Task<long> CountAsync(LoweredQuery query, string sql, CancellationToken ct)
+    {
+        var (open, plan) = await PlanPartAsync(query, $"SELECT CAST(n AS VARCHAR) FROM ({sql}) AS counted(n)", ct);
+        return await reader!.CountAsync(await BatchPlanner.PlanAsync(query.Spec with { Output = null }, open, plan, null, ct), ct);
+    }
+
+    private async Task<(IReadOnlyList<OpenTable> Tables, QueryPlan Plan)> PlanPartAsync(
+        LoweredQuery query, string sql, CancellationToken ct)
     {
         var used = query.Spec.Parameters.Where(parameter => SqlTokens.Contains(sql, $"${parameter.Key}"));
         query = (query with { Spec = query.Spec with { Parameters = [.. used] } }).With(sql);
         try
         {
             query = await SubstituteAsync(query, ct);
-            return (await PlanAsync(query.Spec.Query, query.Tables, ct)).Result;
+            return (query.Tables, await PlanAsync(query.Spec.Query, query.Tables, ct));
         }
         catch (SqlException e)
         {
@@ -133,7 +146,7 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
 
         try
         {
-            if (pivots is not null) sql = await OpenPivots.ResolveAsync(sql, ReadValuesAsync, ct);
+            if (reader is not null) sql = await OpenPivots.ResolveAsync(sql, ReadValuesAsync, ct);
         }
         catch (SqlException e) when (e.Kind != SqlErrorKind.Syntax || sql != spec.Query)
         {
@@ -143,7 +156,7 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         query = query with { Tables = open };
         return sql == spec.Query ? query : query with { Spec = spec with { Query = sql }, Explain = e => e.Reason };
 
-        async Task<IReadOnlyList<string>> ReadValuesAsync(string values) => await pivots!.ReadAsync(
+        async Task<IReadOnlyList<string>> ReadValuesAsync(string values) => await reader!.ReadPivotValuesAsync(
             await BatchPlanner.PlanAsync(spec with { Output = null, Sink = null }, open, await PlanAsync(values, open, ct), null, ct), ct);
     }
 

@@ -150,9 +150,17 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     }
 
     /// <summary>Adds the files of a result.</summary>
-    public async Task AddResultAsync(TaskInput input, string name, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<string> files, CancellationToken cancellationToken)
+    public Task AddResultAsync(
+        TaskInput input, string name, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<string> files,
+        CancellationToken cancellationToken) =>
+        AddResultAsync(input, name, columns, JobFiles.Results, files, cancellationToken);
+
+    /// <summary>The same for files in any container.</summary>
+    internal async Task AddResultAsync(
+        TaskInput input, string name, IReadOnlyList<ColumnSchema> columns, string container, IReadOnlyList<string> files,
+        CancellationToken ct)
     {
-        var local = await FetchAsync(JobFiles.Results, files, input.Folder, cancellationToken);
+        var local = await FetchAsync(container, files, input.Folder, ct);
         input.Session.AddTable(new TableSchema(name, ParquetCarrier.WithStoredNames(columns)), [.. local.Select(path => new ParquetFile(path))]);
     }
 

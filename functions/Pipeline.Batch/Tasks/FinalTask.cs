@@ -19,6 +19,8 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         var commit = CommitTracker.Start();
         try
         {
+            if (plan.Statement?.Returning is { } returned)
+                return await returned.ReplaceSummaryAsync(publisher, run, await RunStatementAsync(plan, run, first, ct), ct);
             if (summary.Count > 0) return await RunStatementAsync(plan, run, first, ct);
             outcome = await WriteResultAsync(plan, run, ct);
             await plan.Target.CommitAsync(publisher, plan, run, ct);
@@ -76,6 +78,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
             return await _small.CommitAsync(plan, run, first, ct);
         var report = await RunQueryAsync(plan, run, ct);
         var drift = await driftCheck.RunAsync(plan, run, ct);
+        if (plan.Statement?.Returning is { } returned) await returned.WriteAsync(publisher, plan, run, ct);
         var values = await plan.Target.CommitAsync(publisher, plan, run, ct);
         var outcome = await StatementSummary.WriteAsync(publisher.Datasets, plan, run, values, report, ct);
         await RemoveRowsAsync(plan, run, ct);

@@ -161,7 +161,7 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
                 var (portal, maxRows) = (session.Portals.Get(message.String()), message.Int32());
                 message.End();
                 // A client gets no answer before its Sync or Flush, so it sends the next message without one.
-                if (portal is CommandPortal && session.Api.HasTransactions && !IsInTransaction)
+                if (portal is CommandPortal or ReturningPortal && session.Api.HasTransactions && !IsInTransaction)
                     session.Transaction.HasMoreStatements = await client.HasMoreStatementsAsync(running.Token);
                 await ExecuteAsync(portal, client, maxRows, running.Token);
                 break;

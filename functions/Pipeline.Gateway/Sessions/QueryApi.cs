@@ -14,6 +14,9 @@ internal sealed record AppSql(string Text, string Dialect)
     /// <summary>A statement that the endpoint has written itself.</summary>
     public static AppSql Generated(string text) => new(text, "duckdb");
 
+    /// <summary>Whether it is a write whose result is the rows of its RETURNING, and not their number.</summary>
+    public bool ReturnsRows { get; init; }
+
     /// <summary>Whether it is the endpoint's own housekeeping, which no transaction undoes.</summary>
     public bool IsOutsideTransaction { get; init; }
 
@@ -36,6 +39,7 @@ internal sealed class QueryApi : IDisposable
     private readonly PipelineClient _client;
     private readonly SessionSettings _settings;
     private readonly string _sessionId = RandomNumberGenerator.GetHexString(32, lowercase: true);
+    private string _lastWrite = "";
 
     private QueryApi(Uri app, string key, SessionSettings settings)
     {
@@ -137,6 +141,20 @@ internal sealed class QueryApi : IDisposable
         }
     }
 
+    /// <summary>The rows that the latest write has returned, as an Arrow file.</summary>
+    public async Task<Stream> ReadReturnedAsync(CancellationToken ct)
+    {
+        try
+        {
+            return new SpooledResponse(await SendAsync($"api/jobs/{Uri.EscapeDataString(_lastWrite)}/result?format=arrow", null, ct));
+        }
+        catch (Exception e) when (!WasStaged && e is PgException or OperationCanceledException)
+        {
+            throw new PgException(
+                SqlState.CompletionUnknown, $"The statement has committed as job {_lastWrite}, but its rows cannot be read. {e.Message}");
+        }
+    }
+
     /// <summary>Runs COMMIT, ROLLBACK, SAVEPOINT or ROLLBACK TO. A client's cancel request does not interrupt it.</summary>
     public async Task ControlAsync(string transaction, string sql)
     {
@@ -214,6 +232,8 @@ internal sealed class QueryApi : IDisposable
             if (response.Headers.TryGetValues(TransactionHeader, out var values)) (Transaction, WasStaged) = (values.First(), true);
             id = (await ReadAsync<JobAccepted>(Task.FromResult(response), timeout.Token)).Id;
             await CompleteAsync(id, ct);
+            _lastWrite = id;
+            if (sql.ReturnsRows) return new Dictionary<string, long>();
             var result = await TryReadSummaryAsync(id) ?? throw (WasStaged
                 ? new PgException(SqlState.Unavailable, $"The row count of job {id} cannot be read. Run the transaction again.")
                 : new PgException(SqlState.CompletionUnknown,

@@ -44,7 +44,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings, Action<str
     public async Task<IReadOnlyList<PgColumn>> DescribeAsync(SqlTokenList sql, CancellationToken ct)
     {
         Transaction.EnsureUsable();
-        if (CatalogQueries.Concerns(sql)) return await Catalog.DescribeAsync(sql, ct);
+        if (!StatementKinds.ChangesRows(sql) && CatalogQueries.Concerns(sql)) return await Catalog.DescribeAsync(sql, ct);
         var columns = await api.DescribeAsync(await ForAppAsync(sql, ct), ct);
         return [.. columns.Select(column => PgColumn.Of(column.Name, ArrowColumns.TypeOf(column.Type)))];
     }
@@ -61,14 +61,16 @@ internal sealed class Session(QueryApi api, SessionSettings settings, Action<str
     public async Task<string> WriteAsync(SqlTokenList sql, CancellationToken ct)
     {
         EnsureWritable(sql.Word(0));
-        if (api.HasTransactions && AlterActions.Split(sql.ToString()) is { Count: > 1 } actions)
-        {
-            Transaction.HasMoreStatements = true;
-            foreach (var action in actions) await WriteAsync(SqlTokenList.Split(action)[0], ct);
-            return "ALTER TABLE";
-        }
+        if (!api.HasTransactions || sql.Word(0) != "ALTER" || AlterActions.Split(sql.ToString()) is not { Count: > 1 } actions)
+            return await WriteOneAsync(sql, ct);
+        Transaction.HasMoreStatements = true;
+        foreach (var action in actions) await WriteOneAsync(SqlTokenList.Split(action)[0], ct);
+        return "ALTER TABLE";
+    }
 
-        var text = await ForAppAsync(sql, ct);
+    private async Task<string> WriteOneAsync(SqlTokenList sql, CancellationToken ct)
+    {
+        var text = await ForAppAsync(sql, ct) with { ReturnsRows = StatementKinds.HasReturning(sql) };
         Catalog.Invalidate();
         api.HasTemporaryTables |= StatementKinds.CreatesTemporary(sql) || settings.SearchPath.Contains("pg_temp");
         var lasts = !StatementKinds.HasNoEffect(sql) && !(api.HasTransactions && StatementKinds.HasTemporaryKeyword(sql));

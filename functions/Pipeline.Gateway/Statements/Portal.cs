@@ -20,10 +20,10 @@ internal abstract class Portal(IReadOnlyList<short> formats)
     /// <summary>Runs the open portal, and returns its command tag; null if it is suspended after the max number of rows.</summary>
     public abstract Task<string?> ExecuteAsync(Session session, ClientChannel client, long maxRows, CancellationToken ct);
 
-    protected void CheckFormats(ResultRows rows)
+    protected void CheckFormats(IReadOnlyList<PgColumn> columns)
     {
-        if (Formats.Count > 1 && Formats.Count != rows.Columns.Count)
-            throw PgException.Protocol($"The result has {rows.Columns.Count} columns, but got {Formats.Count} formats.");
+        if (Formats.Count > 1 && Formats.Count != columns.Count)
+            throw PgException.Protocol($"The result has {columns.Count} columns, but got {Formats.Count} formats.");
     }
 }
 
@@ -55,7 +55,7 @@ internal sealed class QueryPortal(SqlTokenList sql, IReadOnlyList<short> formats
             // JDBC and Npgsql prepare a statement again when they see this code.
             if (described is not null && !rows.TryReadAs(described))
                 throw PgException.Unsupported("cached plan must not change result type");
-            CheckFormats(rows);
+            CheckFormats(rows.Columns);
             Rows = rows;
         }
         catch
@@ -87,7 +87,7 @@ internal sealed class FetchPortal(SqlTokenList sql, IReadOnlyList<short> formats
         session.Transaction.EnsureUsable();
         var cursor = await Cursors.FindAsync(sql, session, ct);
         if (Formats.Count == 0) Formats = cursor.Formats;
-        CheckFormats(cursor.Rows!);
+        CheckFormats(cursor.Rows!.Columns);
         _rows = cursor.Rows;
     }
 

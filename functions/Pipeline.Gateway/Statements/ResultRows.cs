@@ -39,11 +39,14 @@ internal sealed class ResultRows : IDisposable
         }
     }
 
-    /// <summary>Uses the columns that a client expects; false if the rows do not fit them. Anything can be sent as text.</summary>
+    /// <summary>Whether columns can be sent as those that a client expects. Anything can be sent as text.</summary>
+    public static bool Fit(IReadOnlyList<PgColumn> columns, IReadOnlyList<PgColumn> expected) =>
+        expected.Count == columns.Count && expected.Zip(columns).All(c => c.First.Type == c.Second.Type || c.First.Type == PgType.Text);
+
+    /// <summary>Uses the columns that a client expects; false if the rows do not fit them.</summary>
     public bool TryReadAs(IReadOnlyList<PgColumn> expected)
     {
-        if (expected.Count != Columns.Count || expected.Zip(Columns).Any(c => c.First.Type != c.Second.Type && c.First.Type != PgType.Text))
-            return false;
+        if (!Fit(Columns, expected)) return false;
         Columns = expected;
         return true;
     }

@@ -34,7 +34,7 @@ internal sealed class Statement
     {
         await InferAsync(session, ct);
         if (_sql.Word(0) == "FETCH") return (await Cursors.FindAsync(_sql, session, ct)).Columns;
-        if (!StatementKinds.IsQuery(_sql)) return null;
+        if (!StatementKinds.IsQuery(_sql) && !StatementKinds.HasReturning(_sql)) return null;
         return _columns = await session.DescribeAsync(With([.. _types.Select(oid => Literals.Of(oid, null, isBinary: false))]), ct);
     }
 
@@ -59,6 +59,7 @@ internal sealed class Statement
     public Portal CreatePortal(SqlTokenList bound, IReadOnlyList<short> resultFormats)
     {
         if (bound.Word(0) == "FETCH") return new FetchPortal(bound, resultFormats);
+        if (StatementKinds.HasReturning(bound)) return new ReturningPortal(bound, resultFormats, _columns);
         return StatementKinds.IsQuery(bound) ? new QueryPortal(bound, resultFormats, _columns) : new CommandPortal(bound);
     }
 

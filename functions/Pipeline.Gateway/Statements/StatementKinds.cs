@@ -14,6 +14,9 @@ internal static class StatementKinds
 
     public static bool ChangesRows(SqlTokenList sql) => VerbOf(sql) is "INSERT" or "UPDATE" or "DELETE" or "MERGE";
 
+    public static bool HasReturning(SqlTokenList sql) => ChangesRows(sql)
+        && Enumerable.Range(1, sql.Count).Any(i => NameScope.Same(sql[i], "RETURNING") && sql[i - 1] != "." && sql.Word(i - 1) != "AS");
+
     public static bool CreatesTemporary(SqlTokenList sql) => sql.Word(0) == "CREATE"
         && Enumerable.Range(1, 2 * HeadLength).Any(i => sql.Name(i) is "temp" or "temporary" or "pg_temp");
 
@@ -24,7 +27,7 @@ internal static class StatementKinds
         sql.Word(0) is "CREATE" or "ALTER" && (ObjectOf(sql) != "TABLE" || !IsCreateAs(sql));
 
     /// <summary>Whether the app only checks it, and warns that it has no effect.</summary>
-    public static bool HasNoEffect(SqlTokenList sql) => sql.Word(0) is "ANALYZE" or "ANALYSE" || sql.Word(1) == "INDEX";
+    public static bool HasNoEffect(SqlTokenList sql) => sql.Word(0) is "ANALYZE" or "ANALYSE" || sql.Word(1) is "INDEX" or "SEQUENCE";
 
     public static bool DefinesPlainView(SqlTokenList sql) => sql.Word(0) == "CREATE" && ObjectOf(sql) == "VIEW";
 
@@ -48,7 +51,7 @@ internal static class StatementKinds
     private static bool IsCreateAs(SqlTokenList sql) => new SqlTokens(sql.ToString()).FirstOf("AS") is not null;
 
     private static string? ObjectOf(SqlTokenList sql) => Enumerable.Range(1, HeadLength).Select(sql.Word)
-        .FirstOrDefault(word => word is "TABLE" or "VIEW" or "MATERIALIZED" or "SCHEMA" or "INDEX" or "SOURCE" or "SINK")
+        .FirstOrDefault(word => word is "TABLE" or "VIEW" or "MATERIALIZED" or "SCHEMA" or "INDEX" or "SOURCE" or "SINK" or "SEQUENCE")
         ?.Replace("MATERIALIZED", "MATERIALIZED VIEW", StringComparison.Ordinal);
 
     private static string? VerbOf(SqlTokenList sql) => sql.Word(0) switch

@@ -38,6 +38,8 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
         ConditionPart condition => Expressions(condition.SeesTarget).Boolean(condition.Condition).Sql,
         AssignmentPart assignment => context.Casts.Assign(Expressions(true).Translate(assignment.Value), TypeOf(assignment.Column)).Sql,
         RowPart row => Row(Expressions(seesTarget: false).Translate(row.Values), TypesOf(row.Columns), row.Columns.Count == 0),
+        ConflictUpdatePart => AddExcluded(),
+        ReturningPart returning => Returning(returning),
         _ => "",
     };
 
@@ -55,6 +57,25 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
     {
         _others = new FromTranslator(context, _root).Translate(part.Sources);
         return _others.Sql;
+    }
+
+    private string AddExcluded()
+    {
+        _others = new FromTranslator(context, _root).Translate([statement.Target! with { Alias = new(ConflictClause.Excluded, []) }]);
+        return "DO UPDATE SET";
+    }
+
+    private string Returning(ReturningPart part)
+    {
+        if (statement.Parts.Exists(other => other is SourcesPart) && part.Items.Any(item => item.Value is Star { Relation: null }))
+            throw Errors.Unsupported("RETURNING the columns of other tables", "Put the name of the target before the star.");
+        var expressions = new ExpressionTranslator(context, new Scope(_root, _target));
+        return string.Join(", ", part.Items.Select(item => item.Value switch
+        {
+            Star { Modifiers: null, Relation: var table } => table is null ? "*" : $"{SqlText.Name(table)}.*",
+            var value =>
+                $"{context.Casts.Resolve(expressions.Translate(value))} AS {SqlText.Name(item.Alias ?? expressions.NameOf(value))}",
+        }));
     }
 
     private string AddColumn(ColumnTypePart part)

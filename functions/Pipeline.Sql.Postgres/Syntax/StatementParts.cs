@@ -28,6 +28,12 @@ internal sealed record AssignmentPart(string Column, Expr Value) : StatementPart
 /// <summary>The row that a MERGE inserts.</summary>
 internal sealed record RowPart(IReadOnlyList<Expr> Values, IReadOnlyList<string> Columns) : StatementPart;
 
+/// <summary>The keywords of ON CONFLICT after which expressions see the row <c>excluded</c>.</summary>
+internal sealed record ConflictUpdatePart : StatementPart;
+
+/// <summary>The list after RETURNING.</summary>
+internal sealed record ReturningPart(IReadOnlyList<SelectItem> Items) : StatementPart;
+
 /// <summary>The type in a column's definition.</summary>
 internal sealed record ColumnTypePart(string Column, TypeName Type) : StatementPart;
 

@@ -87,10 +87,32 @@ internal sealed class StatementScanner(TokenCursor tokens)
     {
         tokens.Accept("table");
         ReadTarget(mayHaveAlias: false);
+        if (tokens.Accept("as")) Target = Target! with { Alias = new TableAlias(tokens.Alias(), []) };
         var isByName = tokens.AcceptAny("by name", "by position") == "by name";
         var columns = ColumnList();
+        tokens.Accept("overriding system value");
         if (!tokens.Accept("default values")) Add(() => new InsertPart(_queries.Parse(), columns, isByName));
-        ExpectEnd("returning", "on conflict");
+        if (tokens.Accept("on conflict")) OnConflict();
+        Returning();
+    }
+
+    private void OnConflict()
+    {
+        while (!tokens.AtEnd && !tokens.At("do")) tokens.Skip();
+        if (tokens.Accept("do nothing")) return;
+        Add(() =>
+        {
+            tokens.Expect("do update set");
+            return new ConflictUpdatePart();
+        });
+        Assignments();
+        if (tokens.Accept("where")) Add(() => new ConditionPart(_queries.Expressions.Parse()));
+    }
+
+    private void Returning()
+    {
+        if (tokens.Accept("returning")) Add(() => new ReturningPart(tokens.List(_queries.ParseSelectItem)));
+        ExpectEnd();
     }
 
     private List<string> ColumnList() => tokens.At("(") && !_queries.AtSubquery() ? tokens.ListInParentheses(tokens.Name) : [];
@@ -102,7 +124,7 @@ internal sealed class StatementScanner(TokenCursor tokens)
         if (tokens.AcceptAny("from", "using") is not null) Add(() => new SourcesPart(tokens.List(_queries.From.Parse)));
         tokens.Reject("where current of", "Name the row by its key.");
         if (tokens.Accept("where")) Add(() => new ConditionPart(_queries.Expressions.Parse()));
-        ExpectEnd("returning");
+        Returning();
     }
 
     private void Assignments()
@@ -218,6 +240,7 @@ internal sealed class StatementScanner(TokenCursor tokens)
                 Add(() => new ConditionPart(_queries.Expressions.Parse()));
                 tokens.Expect(")");
             }
+            else if (tokens.Accept("default nextval")) tokens.Skip();
             else if (tokens.Accept("default")) Add(() => new AssignmentPart(column, _queries.Expressions.Parse()));
             else if (tokens.At("collate")) Add(Collation);
             else if (tokens.AcceptAny("by default", "delete set default", "update set default") is null) tokens.Skip();

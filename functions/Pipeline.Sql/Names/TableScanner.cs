@@ -9,7 +9,7 @@ internal sealed class TableScanner
     private static readonly HashSet<string> s_clauses =
     [
         "SELECT", "WHERE", "GROUP", "HAVING", "QUALIFY", "WINDOW", "ORDER", "LIMIT", "OFFSET", "FETCH", "FOR", "UNION", "EXCEPT",
-        "INTERSECT", "RETURNING",
+        "INTERSECT", "RETURNING", "DO",
     ];
 
     private static readonly HashSet<string> s_pivots = ["PIVOT", "PIVOT_WIDER", "UNPIVOT", "PIVOT_LONGER"];

@@ -77,6 +77,8 @@ internal sealed class AlterParser(SqlTokens tokens)
         tokens.Accept("COLUMN");
         var ifNotExists = tokens.Accept("IF NOT EXISTS");
         var column = _columns.ReadColumn();
+        if (_columns.Edits.Exists(edit => edit is SetIdentity || (edit is SetDefault set && IdentityColumn.Is(set.Value))))
+            throw tokens.Unsupported("ADD COLUMN with an identity", "Add and fill a plain one, then write ALTER COLUMN … ADD GENERATED.");
         var statement = new CatalogStatement(target, CatalogAction.AddColumn) { Column = column, IsConditional = ifNotExists };
         return tokens.At(",") ? statement : statement with { Query = _columns.Query };
     }
@@ -103,7 +105,7 @@ internal sealed class AlterParser(SqlTokens tokens)
         else if (tokens.Accept("DROP NOT NULL")) _columns.Edits.Add(new SetNotNull(column, IsNotNull: false));
         else if (tokens.Accept("SET DEFAULT")) _columns.ReadDefault(column);
         else if (tokens.Accept("DROP DEFAULT")) _columns.Edits.Add(new SetDefault(column, null));
-        else if (tokens.At("ADD GENERATED")) throw tokens.Unsupported("An identity column", ColumnParser.InsteadOfSequence);
+        else if (tokens.Accept("ADD GENERATED")) _columns.ReadIdentity(column);
         else throw Unsupported("ALTER COLUMN", "It can change the TYPE, and SET or DROP a DEFAULT or NOT NULL.");
         return new CatalogStatement(target, CatalogAction.Redefine);
     }

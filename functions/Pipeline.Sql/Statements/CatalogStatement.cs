@@ -40,6 +40,10 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Purges { get; init; }
 
+    /// <summary>Whether identity columns start at 1 again after a TRUNCATE.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RestartsIdentity { get; init; }
+
     /// <summary>Whether it drops its target.</summary>
     public bool Drops => Action is CatalogAction.DropTable or CatalogAction.DropView or CatalogAction.DropMaterializedView;
 

@@ -27,7 +27,8 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
         var clauses = statement.Clauses.Select(clause => (Clause: clause, Values: ValuesOf(clause, statement, target))).ToList();
         var updated = clauses.Where(c => c.Clause.Action == RowAction.Update).SelectMany(c => c.Values.Keys).ToHashSet();
         var inserts = clauses.Exists(c => c.Clause.Action == RowAction.Insert);
-        var columns = target.Schema.Columns.Where(column => inserts || updated.Contains(column.Name)).ToList();
+        var returns = statement.Returning is not null;
+        var columns = target.Schema.Columns.Where(column => inserts || returns || updated.Contains(column.Name)).ToList();
         var selects = clauses.GroupBy(c => c.Clause.Match).Select(side =>
         {
             var conditions = side.Select(c => c.Clause.Condition).ToList();
@@ -50,6 +51,7 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
             RowAction.Insert => Matchable(Cast(clause, values.GetValueOrDefault(column.Name), column), column, statement, target),
             RowAction.Update when values.TryGetValue(column.Name, out var value) => Cast(clause, value, column),
             RowAction.Update when updated.Contains(column.Name) => target.Cast($"{alias}.{SqlText.Name(column.Name)}", null, column),
+            _ when returns => $"{alias}.{SqlText.Name(column.Name)}",
             _ => $"CAST(NULL AS {column.Type})",
         };
 
@@ -109,11 +111,9 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
             StreamQueryText.Outline(query),
         ViewStatement view => view.Query?.ToString() ?? "SELECT 1",
         CatalogStatement catalog => catalog.Query ?? "SELECT 1",
+        InsertStatement { Conflict: { } conflict } upsert => OutlineOfMerge(conflict.ToMerge(upsert, upsert.Query.ToString(), [])),
         InsertStatement insert => $"{insert.With} SELECT * FROM ({insert.Query})",
-        MergeStatement merge => $"{merge.With} SELECT " + string.Join(", ", merge.Clauses
-            .SelectMany(clause => (clause.Values ?? []).Select(value => value.Value).Append(clause.Condition)).OfType<SqlFragment>()
-            .Select(part => $"({part})").Append($"({merge.Source?.On ?? "true"})"))
-            + $" FROM {SqlText.Name(merge.Target)}{((merge.Source?.Relation ?? merge.Joined?.ToString()) is { } from ? $", {from}" : "")}",
+        MergeStatement merge => OutlineOfMerge(merge),
         _ => throw new ArgumentException("Unknown kind of statement.", nameof(statement)),
     };
 
@@ -130,6 +130,11 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
             _ => $"{table} ANTI JOIN {source} ON ({merged.On})",
         };
     }
+
+    private static string OutlineOfMerge(MergeStatement merge) => $"{merge.With} SELECT " + string.Join(", ", merge.Clauses
+        .SelectMany(clause => (clause.Values ?? []).Select(value => value.Value).Append(clause.Condition)).OfType<SqlFragment>()
+        .Select(part => $"({part})").Append($"({merge.Source?.On ?? "true"})"))
+        + $" FROM {SqlText.Name(merge.Target)}{((merge.Source?.Relation ?? merge.Joined?.ToString()) is { } from ? $", {from}" : "")}";
 
     // The value of the first clause that applies, for rows that some clause applies to.
     private static string First(List<SqlFragment?> conditions, List<string> values) => values.Distinct().Count() == 1 ? values[0]

@@ -8,8 +8,11 @@ internal static class DefaultValues
     public const string Keyword = "DEFAULT";
 
     /// <summary>The statement without the keyword.</summary>
+    /// <param name="insert">The statement.</param>
+    /// <param name="target">Its table.</param>
+    /// <param name="defaultOf">Gives the SQL for one use of the keyword.</param>
     /// <exception cref="SqlException">It names a column that the target lacks.</exception>
-    public static InsertStatement Fill(InsertStatement insert, StatementTarget target)
+    public static InsertStatement Fill(InsertStatement insert, StatementTarget target, Func<ColumnSchema, string> defaultOf)
     {
         // DEFAULT VALUES lists no column.
         if (insert.Columns is []) insert = insert with { Columns = [target.Schema.Columns[0].Name] };
@@ -26,7 +29,7 @@ internal static class DefaultValues
             if (tokens.Depth != 1) continue;
             if (tokens.Peek() == ",") cell++;
             if (tokens.Peek() != Keyword || tokens.Peek(-1) is not ("(" or ",") || tokens.Peek(1) is not ("," or ")")) continue;
-            var value = cell < columns.Count ? target.DefaultOf(columns[cell]) : "NULL";
+            var value = cell < columns.Count ? defaultOf(columns[cell]) : "NULL";
             filled.Append(sql, copied, tokens.NextOffset - copied).Append(value);
             copied = tokens.NextOffset + Keyword.Length;
             if (filled.Length > 2 * SqlParser.MaxBytes)

@@ -22,7 +22,8 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         if (tokens.Accept("UNDROP")) return Undrop();
         if (tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE")) return Truncate();
         if (tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE")) return Optimize();
-        return CreateMaterializedView() ?? Create() ?? Schema() ?? CommentParser.Statement(tokens) ?? new IndexParser(tokens).Statement();
+        return CreateMaterializedView() ?? Create() ?? Schema() ?? CommentParser.Statement(tokens) ?? new IndexParser(tokens).Statement()
+            ?? IdentityColumn.SequenceStatement(tokens);
     }
 
     /// <summary>Consumes CASCADE or RESTRICT, if one comes next.</summary>
@@ -183,7 +184,8 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var ifExists = tokens.Accept("IF EXISTS");
         var target = tokens.TableName();
         RejectList("DROP");
-        return new CatalogStatement(target, action) { IsConditional = ifExists, Behavior = Behavior(tokens), Purges = tokens.Accept("PURGE") };
+        var behavior = Behavior(tokens);
+        return new CatalogStatement(target, action) { IsConditional = ifExists, Behavior = behavior, Purges = tokens.Accept("PURGE") };
     }
 
     private CatalogStatement Undrop()
@@ -193,15 +195,16 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         return new CatalogStatement(tokens.TableName(TableRole.Created), isTable ? CatalogAction.UndropTable : CatalogAction.UndropView);
     }
 
-    // Its options concern sequences, of which there are none, and foreign keys, which are not enforced.
+    // CASCADE concerns foreign keys, which are not enforced.
     private CatalogStatement Truncate()
     {
         tokens.Accept("ONLY");
         var target = tokens.TableName();
         RejectList("TRUNCATE");
-        if (!tokens.Accept("RESTART IDENTITY")) tokens.Accept("CONTINUE IDENTITY");
+        var restarts = tokens.Accept("RESTART IDENTITY");
+        if (!restarts) tokens.Accept("CONTINUE IDENTITY");
         Behavior(tokens);
-        return new CatalogStatement(target, CatalogAction.Truncate);
+        return new CatalogStatement(target, CatalogAction.Truncate) { RestartsIdentity = restarts };
     }
 
     private void RejectList(string statement)

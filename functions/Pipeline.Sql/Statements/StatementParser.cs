@@ -45,12 +45,13 @@ internal sealed class StatementParser(SqlTokens tokens)
             return null;
         }
 
+        if (statement is InsertStatement { Load: null } or MergeStatement { Source: null } && tokens.Accept(Returning))
+            statement = statement with { Returning = tokens.Until("the values to return", "FROM") };
         if (tokens.AtEnd) return statement with { With = with };
         throw tokens.Peek() switch
         {
             ";" => tokens.Error("Write one statement. To run several in order, put them into a .sql file or a job."),
-            Returning => tokens.Unsupported(Returning, "A statement returns the numbers of rows that it has changed."),
-            "ON" when tokens.At("ON CONFLICT") => tokens.Unsupported("ON CONFLICT", "Use MERGE INTO."),
+            Returning => tokens.Unsupported(Returning, "Only INSERT, UPDATE and DELETE return rows."),
             _ => tokens.Unexpected("the end of the statement"),
         };
     }
@@ -67,17 +68,36 @@ internal sealed class StatementParser(SqlTokens tokens)
 
     private InsertStatement Insert()
     {
-        if (tokens.At("OR")) throw tokens.Unsupported($"INSERT OR {tokens.Peek(1)}", "Use MERGE INTO.");
+        if (tokens.At("OR")) throw tokens.Unsupported($"INSERT OR {tokens.Peek(1)}", "Use MERGE INTO or ON CONFLICT.");
         if (tokens.At("OVERWRITE"))
             throw tokens.Error("Use CREATE OR REPLACE TABLE … AS, or a job whose output.mode is 'replace-partitions'.");
         tokens.Expect("INTO");
         tokens.Accept("TABLE");
         var target = tokens.TableName();
+        var alias = tokens.Accept("AS") ? tokens.Name("an alias") : SchemaNames.WithoutPrefix(target);
+        return InsertedRows(target) with { Alias = alias, Conflict = tokens.Accept("ON CONFLICT") ? Conflict(alias) : null };
+    }
+
+    private ConflictClause Conflict(string alias)
+    {
+        var columns = tokens.At("(") ? tokens.List(tokens.ColumnName) : [];
+        var constraint = columns.Count == 0 && tokens.Accept("ON CONSTRAINT") ? tokens.Name("the constraint's name") : null;
+        if (tokens.At("WHERE")) throw tokens.Unsupported("ON CONFLICT with the condition of an index", "A key covers all rows. Remove it.");
+        if (tokens.Accept("DO NOTHING")) return new ConflictClause(columns, constraint, null);
+        tokens.Expect("DO UPDATE SET");
+        if (columns.Count == 0 && constraint is null) throw tokens.Error("DO UPDATE needs a key. Write ON CONFLICT (columns).");
+        var values = Assignments(alias, "WHERE");
+        return new ConflictClause(columns, constraint, new MergeClause(MergeMatch.Both, Where(), RowAction.Update, values));
+    }
+
+    private InsertStatement InsertedRows(string target)
+    {
         if (tokens.Accept("DEFAULT VALUES")) return new InsertStatement(target, new("VALUES (DEFAULT)", tokens.Offset), [], ByName: false);
         var byName = tokens.Accept("BY NAME");
         tokens.Accept("BY POSITION");
         var hasColumns = !byName && tokens.At("(") && tokens.Peek(2) is "," or ")";
         var columns = hasColumns ? tokens.List(tokens.ColumnName) : null;
+        tokens.Accept("OVERRIDING SYSTEM VALUE");
         return new InsertStatement(target, tokens.Until("a query or VALUES", Returning, "ON CONFLICT"), columns, byName);
     }
 

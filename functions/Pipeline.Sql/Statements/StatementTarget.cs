@@ -45,6 +45,12 @@ internal sealed record StatementTarget(
         LosslessCast.Of(value ?? DefaultOf(column), type ?? column.Type, column);
 
     /// <summary>The SQL of a column's default.</summary>
-    public string DefaultOf(ColumnSchema column) =>
-        Defaults.TryGetValue(column.Name, out var value) ? StoredExpression.AsType(value, column.Type) : "NULL";
+    /// <exception cref="SqlException">It is an identity column, and no numbers were drawn for it.</exception>
+    public string DefaultOf(ColumnSchema column)
+    {
+        if (!Defaults.TryGetValue(column.Name, out var value)) return "NULL";
+        return IdentityColumn.Is(value)
+            ? throw new SqlException(SqlErrorKind.Binding, IdentityColumn.OnlyForInsert(column.Name)) { Code = ErrorCodes.NotSupported }
+            : StoredExpression.AsType(value, column.Type);
+    }
 }

@@ -9,6 +9,7 @@ namespace Pipeline.Sql;
 [JsonDerivedType(typeof(DropConstraint), "dropConstraint")]
 [JsonDerivedType(typeof(SetNotNull), "setNotNull")]
 [JsonDerivedType(typeof(SetDefault), "setDefault")]
+[JsonDerivedType(typeof(SetIdentity), "setIdentity")]
 [JsonDerivedType(typeof(SetComment), "setComment")]
 internal abstract record TableEdit;
 
@@ -38,6 +39,9 @@ internal sealed record SetNotNull(string Column, bool IsNotNull) : TableEdit;
 
 /// <summary>SET DEFAULT, or DROP DEFAULT if the value is null.</summary>
 internal sealed record SetDefault(string Column, string? Value) : TableEdit;
+
+/// <summary>GENERATED … AS IDENTITY, or a type such as SERIAL.</summary>
+internal sealed record SetIdentity(string Column, bool IsAlways) : TableEdit;
 
 /// <summary>COMMENT ON.</summary>
 /// <param name="Column">The column; null for the table.</param>

@@ -28,7 +28,7 @@ internal static class UnsupportedStatements
 
     private static readonly Dictionary<string, string> s_objects = ByWord(
         ("FUNCTION MACRO PROCEDURE AGGREGATE", "Use a view, or register a C# function with the app."),
-        ("SEQUENCE", ColumnParser.InsteadOfSequence),
+        ("SEQUENCE", $"Here, {IdentityColumn.Rule}."),
         ("ROLE USER GROUP", "An operator manages them with 'pipeline users' and 'pipeline groups'."),
         ("POLICY", "Filter the rows in a view with current_user or is_member, and grant SELECT on that."),
         ("PRIVILEGES", "A GRANT ON SCHEMA covers its later tables too."),

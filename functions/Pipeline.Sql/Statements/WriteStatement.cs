@@ -21,6 +21,10 @@ internal abstract record WriteStatement(string Operation, string Target) : SqlSt
     /// <summary>Its SCHEDULE and FRESHNESS; null for neither.</summary>
     [JsonIgnore]
     public TimingClauses? Timing { get; init; }
+
+    /// <summary>The list after RETURNING; null for none.</summary>
+    [JsonIgnore]
+    public SqlFragment? Returning { get; init; }
 }
 
 /// <summary><c>CREATE TABLE</c>, with a query or with column definitions.</summary>
@@ -75,6 +79,12 @@ internal sealed record InsertStatement(string Target, SqlFragment Query, IReadOn
 {
     /// <summary>The files of a COPY INTO; null for an INSERT.</summary>
     public LoadClause? Load { get; init; }
+
+    /// <summary>The name by which ON CONFLICT and RETURNING refer to the table.</summary>
+    public string Alias { get; init; } = SchemaNames.WithoutPrefix(Target);
+
+    /// <summary>Its ON CONFLICT; null for none.</summary>
+    public ConflictClause? Conflict { get; init; }
 }
 
 /// <summary><c>MERGE</c>, or <c>UPDATE</c> or <c>DELETE</c> as a merge with one clause.</summary>

@@ -15,7 +15,7 @@ internal sealed record ChangeSet(IReadOnlyList<ColumnSchema> Columns, IReadOnlyL
         params IReadOnlyList<DeltaTransaction> writers)
     {
         var schema = dataset.Table(new TableVariant(statement.Target, Metadata: MetadataColumns.RowId).Name);
-        var rewrites = statement is MergeStatement;
+        var rewrites = statement is MergeStatement or InsertStatement { Conflict: not null };
         if (table is not null)
             TableRules.EnsureWritable(table, new TableChange(statement.Operation) { Columns = schema.Columns, Transactions = writers });
         if (rewrites && table is not null && TableRules.IsEnabled(table, "delta.enableChangeDataFeed"))

@@ -51,6 +51,7 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     public async Task<DeltaSnapshot> CopyAsync(CancellationToken ct)
     {
         await CopyFilesAsync(ct);
+        await CopyCountersAsync(ct);
         foreach (var setting in await SettingsOfAsync(_store, table.Dataset, ct))
             await ObjectCopies.StreamAsync(_store, Container, $"{table.Dataset}/{setting}", $"{name}/{setting}", ct);
         if (ViewIndex.IsView(table.Metadata)) await new ViewIndex(_store).AddViewAsync(name, ct);
@@ -64,6 +65,7 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     {
         var files = table.Files.Values.Select(file => file with { Tags = null, DataChange = true }).ToList();
         await Concurrent.ForEachAsync(files, file => CopyAsync(file, ct), ct);
+        await CopyCountersAsync(ct);
         var added = files.Select(file => new DeltaAction { Add = file with { Path = Log.PathOf(file.Path) } });
         return [new() { Protocol = table.Protocol }, new() { MetaData = Log.NewMetadata() }, .. added];
     }
@@ -83,6 +85,13 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     {
         await new RenamedLog(_store, datasets.Log, table, name, _mark) { Reservation = reservation.Metadata }.WriteHiddenAsync(ct);
         datasets.Log.Forget(name);
+    }
+
+    private async Task CopyCountersAsync(CancellationToken ct)
+    {
+        if (!IdentityCounters.AreIn(table)) return;
+        foreach (var counter in await _store.ListAsync(Container, $"{table.Dataset}/{IdentityCounters.Folder}/", ct).ToListAsync(ct))
+            await ObjectCopies.StreamAsync(_store, Container, counter.Path, name + counter.Path[table.Dataset.Length..], ct);
     }
 
     private async Task CopyIfRetainedAsync(DeltaAdd file, CancellationToken ct)

@@ -60,7 +60,8 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         var (dataset, statement) = (DatasetCatalog.SnapshotOf(table), Statement(rows));
         var target =
             ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(table.Dataset, ct)).Columns, statement, transaction);
-        await ColumnDefaults.ReadAsync(table.Columns, ct); // No planner checks this query.
+        // No planner checks this query. The default of an identity column never gets into it.
+        await ColumnDefaults.ReadAsync([.. table.Columns.Where(column => !IdentityColumn.Is(ColumnDefinition.DefaultOf(column)))], ct);
         var query = ChangeQuery.Of(statement, target);
         using var folder = TaskFolder.Create();
         var (file, options) = (folder.File("changes.parquet"), new DuckDbSessionOptions { TempDirectory = folder.Path });

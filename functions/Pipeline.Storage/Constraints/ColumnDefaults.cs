@@ -41,6 +41,7 @@ internal sealed record ColumnDefaults(IReadOnlyList<ColumnDefinition> ForAdded, 
     /// <exception cref="IncompatibleColumnsException">It is not.</exception>
     public static async Task CheckAsync(string column, string sql, CancellationToken ct)
     {
+        if (IdentityColumn.Is(sql)) throw new IncompatibleColumnsException(IdentityColumn.OnlyForInsert(column));
         try
         {
             await StoredExpression.ParseAsync(sql, ct);

@@ -92,6 +92,15 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
             case SetNotNull rule:
                 _columns[rule.Column] = Column(rule.Column) with { IsNotNull = rule.IsNotNull };
                 break;
+            case SetIdentity identity:
+                var numbered = IdentityColumn.DefaultOf($"{SchemaNames.WithoutPrefix(dataset)}_{identity.Column}_seq");
+                _columns[identity.Column] = Integer(identity.Column) with { IsNotNull = true, Default = numbered };
+                if (identity.IsAlways) Notices.Add($"The identity column '{identity.Column}' also accepts values, as with BY DEFAULT.");
+                break;
+            case SetDefault next when IdentityColumn.Is(next.Value):
+                _columns[next.Column] = Integer(next.Column) with { Default = next.Value };
+                Notices.Add($"nextval() makes '{next.Column}' an identity column: {IdentityColumn.Rule}.");
+                break;
             case SetDefault value:
                 await SetAsync(value, ct);
                 break;
@@ -177,6 +186,9 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
 
     private ColumnDefinition Column(string name) => _columns.GetValueOrDefault(name)
         ?? throw Error(ErrorCodes.UnknownColumn, $"Dataset '{dataset}' has no column '{name}'.{NearestName.Hint(name, _columns.Keys)}");
+
+    private ColumnDefinition Integer(string name) => Column(name) is { Type: "SMALLINT" or "INTEGER" or "BIGINT" } column ? column
+        : throw Error(ErrorCodes.TypeMismatch, $"The identity column '{name}' must be SMALLINT, INTEGER or BIGINT.");
 
     private static StorageException Error(string code, string message) => new(message) { Code = code };
 }

@@ -44,6 +44,75 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
     }
 
     [Fact]
+    public async Task Definitions_AtRandom_AreSeenAsInPostgres()
+    {
+        var (random, schema) = (new Random(Seeds.Next(output)), $"s{Guid.NewGuid():n}"[..12]);
+        await using var postgres = await ScratchPostgres.CreateAsync();
+        await using var writer = await site.OpenPostgresAsync("submitter");
+        await using var reader = await site.OpenPostgresAsync("operator", $"Search Path={schema}");
+        await CompareAsync(postgres.Connection, writer, $"create schema {schema}; set search_path = {schema}");
+        await CompareAsync(postgres.Connection, writer, "create table a as select 1 as n; create view b as select 2 as n");
+
+        for (var round = 0; round < TestTier.Count(1, 25); round++)
+        {
+            // PostgreSQL would make a reader wait for the transaction's locks.
+            var committed = await ReadAllAsync(postgres.Connection);
+            await CompareAsync(postgres.Connection, writer, "begin; savepoint s");
+            for (var step = 0; step < 8; step++)
+            {
+                var sql = Define(random);
+                output.WriteLine(sql);
+                var hasFailed = await Record.ExceptionAsync(() => postgres.Connection.ExecuteAsync(sql)) is not null;
+                if (hasFailed) await writer.FailsAsync(sql);
+                else await writer.ExecuteAsync(sql);
+                await CompareAsync(postgres.Connection, writer, hasFailed || random.Next(8) == 0 ? "rollback to s" : "savepoint s");
+            }
+
+            Assert.Equal(await ReadAllAsync(postgres.Connection, "rollback to s"), await ReadAllAsync(writer, "rollback to s"));
+            Assert.Equal(committed, await ReadAllAsync(reader));
+            await CompareAsync(postgres.Connection, writer, random.Next(4) == 0 ? "rollback" : "commit");
+            Assert.Equal(await ReadAllAsync(postgres.Connection), await ReadAllAsync(reader));
+        }
+    }
+
+    [Fact]
+    public async Task Identities_UpsertsAndReturning_HavePostgresRows()
+    {
+        var schema = $"s{Guid.NewGuid():n}"[..12];
+        await using var postgres = await ScratchPostgres.CreateAsync();
+        await using var ours = await site.OpenPostgresAsync("submitter");
+        string[] statements =
+        [
+            $"create schema {schema}; set search_path = {schema}; create sequence u_seq start with 1 increment by 1 no maxvalue cache 1",
+            "create table t (id serial primary key, code text unique, n numeric(6, 2) default 1)",
+            "create table u (id bigint default nextval('u_seq'::regclass) not null, t int)",
+            "insert into t (code) values ('a'), ('b') returning *, id / 2",
+            "insert into t values (default, 'c', 2.005), (default, null, default) returning id, n",
+            "insert into t (code, n) values ('a', 5), ('d', 6), ('d', 7), (null, 8), (null, 9) on conflict do nothing",
+            "insert into t values (2, 'x', 0), (90, 'c', 0), (91, 'y', 0), (91, 'y', 1) on conflict do nothing returning id, n",
+            "insert into t as old (code, n) values ('a', 3), ('c', 3) on conflict (code) do update set n = old.n / excluded.n "
+                + "where old.n < 2 returning old.id, n",
+            "insert into u (t) select id from t where id < 4 order by id desc returning u.id, t",
+            "insert into t select t, 'u' || id, 0 from u on conflict on constraint t_pkey do update set n = t.n + 1, code = excluded.code",
+            "update t set n = n * 1.1 where id = 1 returning code, n; update t set n = 0 where false returning 1",
+            "select t.*, sum(u.id) from t join u on u.t <= t.id group by t.id order by code nulls last, id",
+            "delete from t using u where t.id = 2 returning t.*",
+            "truncate u restart identity; alter table u drop column t, add column note text default 'x', add primary key (id)",
+            "insert into u default values returning *",
+        ];
+        string[] failures =
+        [
+            "delete from t returning 1 / (id - 1)", "alter table t add column extra int, drop column nowhere",
+            "insert into t (id, code) values (92, 'y') on conflict (id) do nothing",
+        ];
+
+        foreach (var sql in statements) Assert.True(await CompareAsync(postgres.Connection, ours, sql));
+        foreach (var sql in failures) Assert.False(await CompareAsync(postgres.Connection, ours, sql));
+
+        Assert.True(await CompareAsync(postgres.Connection, ours, "select * from t order by id"));
+    }
+
+    [Fact]
     public async Task Assignments_AndTheFormsOfDumps_StorePostgresValues()
     {
         var schema = $"s{Guid.NewGuid():n}"[..12];
@@ -71,12 +140,41 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
             await ours.TextAsync("show create table t"), StringComparison.Ordinal);
     }
 
+    private static string Define(Random random)
+    {
+        var (name, other, n) = ("abc"[random.Next(3)], "abc"[random.Next(3)], random.Next(100));
+        return random.Next(12) switch
+        {
+            < 2 => $"create table {name} as select n + {n} as n from {other}",
+            2 => $"create table {name} (n int check (n < 90))",
+            3 => $"create or replace view {name} as select {n} as n",
+            < 8 => $"alter table {name} rename to {other}",
+            8 => $"drop table {name}",
+            9 => $"drop view if exists {name}",
+            10 => $"alter table {name} drop column if exists m, add column m int default {n}",
+            _ => $"insert into {name} (n) values ({n})",
+        };
+    }
+
+    private static async Task<List<string>> ReadAllAsync(NpgsqlConnection connection, string? afterEach = null)
+    {
+        var answers = new List<string>();
+        foreach (var name in "abc")
+        {
+            answers.Add(await AnswerAsync(connection, $"select * from {name} order by n"));
+            if (afterEach is not null) await connection.ExecuteAsync(afterEach);
+        }
+
+        return answers;
+    }
+
     private static string Write(Random random)
     {
         var (table, other) = random.Next(2) == 0 ? ("a", "b") : ("b", "a");
         var (id, n) = (random.Next(8), random.Next(9));
         return random.Next(12) switch
         {
+            0 => $"insert into a values ({id}, 0) on conflict (id) do update set n = a.n + {n} returning *",
             < 5 => $"insert into {table} values ({id}, {n}), ({id + 8}, 0)",
             < 7 => $"update {table} set n = n + 1 where id % 3 = {id % 3}",
             < 9 => $"delete from {table} where id % 4 = {id % 4}",

@@ -68,6 +68,22 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     public Task DisposeAsync() => _app.DisposeAsync().AsTask();
 
     [Fact]
+    [Trait("Tier", "Long")]
+    public async Task IdentitiesUpsertsAndUndrop_StayWithinTheirBudgets()
+    {
+        await _app.RunAsync("create table keyed (id serial primary key, n int)");
+
+        await MeasureAsync(new("insert into keyed (n) values (#) returning id", 55));
+        await MeasureAsync(new("insert into keyed values (1, #) on conflict (id) do update set n = excluded.n", 31));
+        foreach (var budget in (Budget[])[new("drop table t", 85), new("undrop table t", 97)])
+        {
+            var requests = await _app.RequestsOfAsync(budget.Line);
+            output.WriteLine($"{requests.Count,5} requests: {budget.Line}");
+            AssertAtMost(budget.Requests, budget, requests);
+        }
+    }
+
+    [Fact]
     public async Task Statements_BesideAThousandTablesAndAfterTenThousandCommits_MakeTheSameFewRequests()
     {
         await _app.RunAsync("create table wide (id int)");

@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>
+/// Draws the numbers of identity columns. Each has a counter in its table's folder, outside the log and outside any transaction. So
+/// concurrent inserts do not conflict, and one that fails leaves a gap.
+/// </summary>
+internal sealed class IdentityCounters(DatasetCatalog datasets)
+{
+    /// <summary>The folder of a table's counters.</summary>
+    public const string Folder = "_identity";
+
+    // A table property. With another value, the table has other counters.
+    private const string Epoch = "pipeline.identityEpoch";
+
+    public static bool AreIn(DeltaSnapshot table) => table.Columns.Any(column => IdentityColumn.Is(ColumnDefinition.DefaultOf(column)));
+
+    /// <summary>A change that also resets the counters.</summary>
+    public static TableChange Restarting(TableChange change) =>
+        change with { Columns = [], Properties = new Dictionary<string, string> { [Epoch] = $"{Guid.NewGuid():n}" } };
+
+    /// <summary>Draws consecutive numbers, above all that were drawn and all that the column has. Returns the one before them.</summary>
+    /// <exception cref="StorageException">The column's values are not known, or leave no room.</exception>
+    public async Task<long> DrawAsync(DatasetSnapshot table, DatasetColumn column, long count, CancellationToken ct)
+    {
+        var identity = $"{table.Metadata!.CreatedTime}/{table.Metadata.Configuration.GetValueOrDefault(Epoch)}/{column.Default}";
+        var path = $"{table.Name}/{Folder}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 8)}.json";
+        var max = (await Concurrent.SelectAsync(table.Files, file => MaxAsync(table, file, column, ct), ct)).DefaultIfEmpty().Max();
+        for (var attempt = 1; ; attempt++)
+        {
+            var stored = await datasets.Store.FindJsonAsync<Counter>(DatasetFolders.Container, path, JsonSerializerOptions.Web, ct);
+            var last = Math.Max(max, stored?.Value.Last ?? 0);
+            if (last > long.MaxValue - count) throw new StorageException($"The identity column '{column.Name}' has no numbers left.");
+            try
+            {
+                var counter = new Counter(last + count);
+                using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(counter, JsonSerializerOptions.Web));
+                var condition = stored is { ETag: var etag } ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
+                await datasets.Store.WriteAsync(DatasetFolders.Container, path, json, condition, ct);
+                return last;
+            }
+            catch (ConditionFailedException)
+            {
+                await Task.Delay(Random.Shared.Next(Math.Min(attempt, 20)), ct);
+            }
+        }
+    }
+
+    private static long Parse(string? number) => number is null ? 0 : long.Parse(number, CultureInfo.InvariantCulture);
+
+    private async Task<long> MaxAsync(DatasetSnapshot table, SnapshotFile file, DatasetColumn column, CancellationToken ct)
+    {
+        if (table.PartitionColumns.ToList().IndexOf(column.Name) is >= 0 and var partition) return Parse(file.Partition[partition]);
+        var logged = DeltaStatistics.Read(file.Statistics, [new ColumnSchema(column.Name, column.Type)]);
+        if (logged?.Columns.GetValueOrDefault(column.Name)?.Max is { } known) return Parse(known);
+
+        var footer = await datasets.Footers.ReadAsync(file.Object, ct);
+        var chunks = footer.RowGroups.SelectMany(group => group.Chunks
+            .Where((chunk, i) => NameScope.Same(footer.Columns[i].Name, column.Name) && chunk.Statistics.NullCount != group.Rows));
+        return chunks.Select(chunk => Parse(chunk.Statistics.Max ?? throw new StorageException(
+            $"A file of '{table.Name}' has no statistics of the identity column '{column.Name}'. Supply its values.")))
+            .DefaultIfEmpty().Max();
+    }
+
+    private sealed record Counter(long Last);
+}
