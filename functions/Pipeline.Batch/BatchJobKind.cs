@@ -5,7 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>Batch jobs: SQL over datasets of Parquet files.</summary>
-public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
+public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, ITransactionalJobKind
 {
     /// <inheritdoc/>
     public virtual string Kind => "batch";
@@ -53,6 +53,16 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
                 || use.InputDatasets.Concat(use.OutputDatasets)
                     .Any(name => SchemaNames.IsTemporary(name) || InformationSchema.Contains(name)),
         };
+    }
+
+    async Task ITransactionalJobKind.EnsureFitsAsync(JobSpec spec, TransactionRecord record, TransactionMode mode, CancellationToken ct)
+    {
+        var (read, use) = (spec.Once(BatchSpec.Read), Use(spec, ""));
+        var rules = new StagingRules(planner.Publisher, record);
+        var fits = mode == TransactionMode.Outside
+            ? rules.FindObstacle(read, use) is null
+            : mode == read.Handler.TransactionMode && await rules.ModeOfAsync(read, use, ct) != TransactionMode.Outside;
+        if (!fits) throw new SpecException("/query", $"This {read.Handler.CommandOf(read)} cannot be staged. Put it after the COMMIT.");
     }
 
     private static IEnumerable<string> ViewSourcesOf(BatchSpec spec)

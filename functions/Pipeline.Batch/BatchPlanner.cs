@@ -26,6 +26,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <summary>The app's datasets.</summary>
     internal DatasetCatalog Datasets => datasets;
 
+    internal BatchPublisher Publisher => publisher;
+
     /// <summary>Checks a document that somebody sent, by planning its job.</summary>
     /// <exception cref="SpecException">The document, the datasets that it names or its query are faulty; all faults at once.</exception>
     public async Task<BatchPlan> CheckAsync(JobSpec spec, CancellationToken cancellationToken) =>

@@ -78,19 +78,6 @@ internal abstract class StatementHandler
     public abstract Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct);
 }
 
-/// <summary>How a statement runs in a transaction.</summary>
-internal enum TransactionMode
-{
-    /// <summary>It takes effect at once, and must not name a table that the transaction has changed.</summary>
-    Outside,
-
-    /// <summary>It reads the transaction's changes. Whatever it creates exists at once.</summary>
-    Reads,
-
-    /// <summary>It reads them, and its commit is staged.</summary>
-    Stages,
-}
-
 /// <summary>A row in the index of statements.</summary>
 /// <param name="Example">A statement of this form.</param>
 /// <param name="Summary">What it does, as a sentence.</param>

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Pipeline.Jobs;
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -26,7 +27,7 @@ internal static class ScriptWorkflow
 
         var steps = new JsonObject();
         foreach (var (index, statement) in statements.Index())
-            Append(steps, await StepAsync(job, statement, isLast: index == statements.Count - 1, ct));
+            Append(steps, await StepAsync(job, statement, isLast: index == statements.Count - 1, ct), statement);
         if (ownsSession) Append(steps, await StepAsync(job, new ScriptStatement(SqlSession.Discard, 1, null), isLast: false, ct));
         foreach (var field in (string[])["query", "tables", .. s_ofEach, .. s_ofLast]) job.Remove(field);
         if (job.Parent is { Parent: not null } parent && parent.GetPropertyName() == "steps") PassParameters(script, steps);
@@ -70,10 +71,18 @@ internal static class ScriptWorkflow
         return step;
     }
 
-    private static void Append(JsonObject steps, JsonObject step)
+    private static void Append(JsonObject steps, JsonObject step, ScriptStatement? statement = null)
     {
         if (steps.Count > 0) step["after"] = new JsonArray(steps.GetAt(steps.Count - 1).Key);
-        steps[StepName + SqlText.Number(steps.Count + 1)] = step;
+        var name = StepName + SqlText.Number(steps.Count + 1);
+        if (statement?.Block is { } block)
+        {
+            var isWritten = step.ContainsKey("output") || step.ContainsKey("sink");
+            var mode = isWritten ? TransactionMode.Outside : StatementHandler.For(StatementParser.Classify(statement.Text)).TransactionMode;
+            name = new TransactionStep(name, block, mode).Name;
+        }
+
+        steps[name] = step;
     }
 
     // A workflow within another has parameters of its own.

@@ -24,19 +24,27 @@ internal sealed class ScriptSession(CliContext context, AppConnection app) : IAs
     public static async Task RunAsync(CliContext context, SpecFile file, ResultOutput.Target target)
     {
         var statements = file.Script!.Statements;
-        var queries = statements.Count(statement => QueryFile.IsQuery(statement.Text));
+        var queries = statements.Count(statement => statement.Block is null && HasRows(statement));
         if (queries != 1 && (target.File is not null || target.Format is OutputFormat.Parquet or OutputFormat.Arrow or OutputFormat.Xlsx))
             throw new CliException(CliFault.Usage($"A file takes the rows of one query, but the script has {queries}."));
-        await using var app = queries == statements.Count ? context.ConnectToData() : await context.ConnectAsync();
+        var onlyReads = statements.All(statement => statement.Block is null && QueryFile.IsQuery(statement.Text));
+        await using var app = onlyReads ? context.ConnectToData() : await context.ConnectAsync();
         await using var session = new ScriptSession(context, app);
+        var blocks = statements.ToLookup(statement => statement.Block);
         foreach (var (index, statement) in statements.Index())
         {
             try
             {
+                if (statement.Block is { } block)
+                {
+                    if (ReferenceEquals(statement, blocks[block].First())) await session.RunTransactionAsync(file, [.. blocks[block]]);
+                    continue;
+                }
+
                 session._searchPath = statement.SearchPath;
                 var spec = await file.Script.ToSpec(statement.InPlace) with { Text = file.Text, Updates = file.Updates };
                 spec = session.Apply(spec, statement.Text);
-                if (QueryFile.IsQuery(statement.Text)) await QueryRunner.RunAsync(context, app, spec, target);
+                if (HasRows(statement)) await QueryRunner.RunAsync(context, app, spec, target);
                 else await ExecuteAsync(context, app, spec, statement.Line);
             }
             catch (CliException e)
@@ -66,6 +74,22 @@ internal sealed class ScriptSession(CliContext context, AppConnection app) : IAs
     {
         if (spec.IsLive || spec.Script is not null) return spec;
         if (SqlSession.NeedsId(StatementParser.Parse(sql))) _id ??= SqlSession.NewId();
+        return InSession(spec);
+    }
+
+    // As one job, so that the app ends the transaction even if this command is killed.
+    private async Task RunTransactionAsync(SpecFile file, List<ScriptStatement> statements)
+    {
+        _searchPath = null;
+        if (statements.Exists(statement => SqlSession.NeedsId(StatementParser.Parse(statement.Text)))) _id ??= SqlSession.NewId();
+        if (statements.Find(HasRows) is { } query)
+            context.Note($"Line {query.Line} is part of a transaction, so it runs, but its rows are not printed.");
+        var spec = await file.Script!.ToSpec(SqlScript.Print(statements)) with { Text = file.Text, Updates = file.Updates };
+        await ExecuteAsync(context, app, InSession(spec), statements[0].Line);
+    }
+
+    private SpecFile InSession(SpecFile spec)
+    {
         var document = JsonObject.Create(spec.Document)!;
         new SqlSession(_searchPath, Id: _id).WriteTo(document);
         var json = JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options);
@@ -91,6 +115,9 @@ internal sealed class ScriptSession(CliContext context, AppConnection app) : IAs
         }
     }
 
+    private static bool HasRows(ScriptStatement statement) =>
+        QueryFile.IsQuery(statement.Text) || StatementParser.Parse(statement.Text)?.Returning is not null;
+
     private static async Task ExecuteAsync(CliContext context, AppConnection app, SpecFile spec, int line)
     {
         await NearbyData.UploadMissingAsync(context, app.Client, spec);
@@ -100,7 +127,8 @@ internal sealed class ScriptSession(CliContext context, AppConnection app) : IAs
         var result = (await new JobRows(app.Client, job.Id).ReadAsync(1, null, context.Interrupted))!;
         var counts = result.Columns.Zip(result.Rows[0].EnumerateArray(), (column, value) => (column.Name, Value: value.ToString()))
             .Where(count => count.Name != "version" && count.Value is not ("0" or "")).Select(count => $"{count.Name} {count.Value}");
-        context.Note($"Line {line}: {Shown.Text(string.Join(", ", counts.DefaultIfEmpty("done")))}");
+        var outcome = spec.Script is null ? string.Join(", ", counts.DefaultIfEmpty("done")) : "the transaction has ended";
+        context.Note($"Line {line}: {Shown.Text(outcome)}");
         JobText.Warn(context, job.Output?.Warnings);
     }
 }

@@ -29,9 +29,9 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 throw new SpecException(graph.Faults);
             var resumed = await WorkflowFiles.FindAsync<Resumption>(store, WorkflowFiles.Resumed(run.JobId), token);
             var shape = new WorkflowShape(
-                [.. graph.Spec.Steps.Select((step, i) => new StepShape(
+                TransactionStep.WithoutUndone([.. graph.Spec.Steps.Select((step, i) => new StepShape(
                     step.Name, step.Kind, graph.DependsOn[i], step.Retries, step.RetryDelay,
-                    resumed?.Completed.GetValueOrDefault(step.Name)))],
+                    resumed?.Completed.GetValueOrDefault(step.Name)))]),
                 graph.Spec.ParallelSteps);
             await plans.WriteAsync(run, new Plan(shape, [.. graph.Spec.Steps.Select(step => step.Job)], resumed)
             {
@@ -60,10 +60,14 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 var job = plan.IsBackfill
                     ? JsonObject.Create(plan.Jobs[attempt.Step])
                     : await CommandSteps.LinkAsync(attempt, plan.Shape, plan.Jobs, plan.Resumed, specs, token);
+                var staged = TransactionStep.Parse(name);
+                var record = staged is null ? null : await StartAsync(staged, attempt, plan.Shape, token);
+                using var scope = record is null ? null : TransactionScope.Enter(record);
                 var (spec, json) = await jobs.ExpandAsync(
                     jobs.Read(JsonSerializer.SerializeToUtf8Bytes(job, StoredJson.Options)), token, isStep: true);
                 var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
                 attempt.Owner?.ToCaller().Enter();
+                if (staged is not null) await TransactionalKindOf(spec).EnsureFitsAsync(spec, record!, staged.Mode, token);
                 await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
                 return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name) { Priority = spec.Priority };
             }
@@ -103,6 +107,16 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 written.Length,
                 new Dictionary<string, long> { ["steps"] = count }));
         }, error => new WorkflowOutcome(null, error), cancellationToken);
+
+    private async Task<TransactionRecord> StartAsync(TransactionStep step, StepAttempt attempt, WorkflowShape shape, CancellationToken ct)
+    {
+        attempt.Owner?.ToCaller().Enter();
+        var isFirst = !shape.Steps.Take(attempt.Step).Any(step.SharesTransactionWith);
+        return await step.StartAsync(new TransactionStore(store, time), attempt.Run.JobId, isFirst, ct);
+    }
+
+    private ITransactionalJobKind TransactionalKindOf(JobSpec spec) => jobs.KindOf(spec) as ITransactionalJobKind
+        ?? throw new SpecException("/kind", "This step has a name that is reserved for the statements of scripts. Choose another.");
 
     private Task<T> GuardAsync<T>(
         JobRun run, string task, Func<CancellationToken, Task<T>> work, Func<JobError, T> failed, CancellationToken ct) =>

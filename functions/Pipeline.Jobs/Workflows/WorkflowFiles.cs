@@ -63,6 +63,7 @@ internal static class WorkflowFiles
     /// <summary>The id of a step's job: <c>daily--train--2</c> for <c>train[2]</c>, and <c>--retry1</c> at the end for a retry.</summary>
     public static string JobIdOf(string workflow, string step, int attempt)
     {
+        if (attempt == 1 && TransactionStep.Parse(step) is { Mode: not TransactionMode.Outside } staged) return staged.JobIdOf(workflow);
         var name = step.Replace("[", Separator, StringComparison.Ordinal).TrimEnd(']');
         var id = $"{workflow}{Separator}{name}{(attempt > 1 ? $"{Separator}retry{attempt - 1}" : "")}";
         return id.Length <= JobId.MaxLength ? id : $"{id[..(JobId.MaxLength - 14)]}{Separator}{Fingerprint.Of(id)[..12]}";

@@ -110,6 +110,7 @@ public sealed class WorkflowOrchestrator
             _states[index] = new StepState(StepStatus.Running, attempt);
             Show();
             var error = await (attempt == earlier ? RecoverAsync(index, attempt) : AttemptAsync(index, attempt));
+            if (TransactionStep.Parse(step.Name) is { } staged) error = await AfterStatementAsync(index, staged, error);
             var status = error is null ? StepStatus.Completed : error.IsCancellation ? StepStatus.Canceled
                 : attempt > step.Retries || MayHaveCommitted(error) ? StepStatus.Failed : StepStatus.Retrying;
             _states[index] = new StepState(status, attempt);
@@ -120,6 +121,25 @@ public sealed class WorkflowOrchestrator
             }
             Show();
             await _context.CreateTimer(step.RetryDelay, CancellationToken.None);
+        }
+    }
+
+    // A transaction ends with its last statement, or with the first that fails.
+    private async Task<JobError?> AfterStatementAsync(int index, TransactionStep step, JobError? error)
+    {
+        if (error is null && step.Mode == TransactionMode.Outside)
+            _warnings = ReadWarnings.Join(_warnings, [$"{step.Statement} cannot be staged, so it has committed by itself."]);
+        if (error is null && _shape.Steps.Skip(index + 1).Any(step.SharesTransactionWith)) return null;
+        try
+        {
+            var end = new TransactionEnd(_run, step.TransactionOf(_job.Id), Commits: error is null && step.Block.Commits);
+            var outcome = await _context.CallActivityAsync<TransactionOutcome>(TransactionStep.EndActivity, end, JobOrchestration.Retries);
+            _warnings = ReadWarnings.Join(_warnings, outcome.Warnings);
+            return error is null ? outcome.Error : error with { Advice = $"Its transaction was rolled back. {error.Advice}" };
+        }
+        catch (TaskFailedException e)
+        {
+            return error ?? JobOrchestration.ErrorOf(e, "commit", "It may have committed: check a table's history. ");
         }
     }
 

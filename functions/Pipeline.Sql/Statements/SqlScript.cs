@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Pipeline.Sql;
 
 /// <summary>One statement of a script.</summary>
@@ -6,9 +8,17 @@ namespace Pipeline.Sql;
 /// <param name="SearchPath">What an earlier SET search_path has set; null for the default.</param>
 internal sealed record ScriptStatement(string Text, int Line, IReadOnlyList<string>? SearchPath)
 {
+    /// <summary>The transaction that it is part of; null for none.</summary>
+    public ScriptBlock? Block { get; init; }
+
     /// <summary>The statement after blank lines, so that its errors have the line numbers of the script.</summary>
     public string InPlace => new string('\n', Line - 1) + Text;
 }
+
+/// <summary>The statements between a BEGIN and its end.</summary>
+/// <param name="Number">Identifies it in its script.</param>
+/// <param name="Commits">Whether it ends with COMMIT, and not with ROLLBACK.</param>
+internal sealed record ScriptBlock(int Number, bool Commits);
 
 /// <summary>Splits the text of a <c>.sql</c> file into its statements.</summary>
 internal static class SqlScript
@@ -16,7 +26,7 @@ internal static class SqlScript
     /// <summary>Whether SQL has several statements.</summary>
     public static bool Is(string sql) => sql.AsSpan().TrimEnd().TrimEnd(';').Contains(';') && Split(sql).Skip(1).Any();
 
-    /// <summary>The statements, without those that set the search path.</summary>
+    /// <summary>The statements, without those that set the search path, or begin or end a transaction.</summary>
     /// <exception cref="SqlException">One of them is invalid or not supported, so none should run.</exception>
     public static List<ScriptStatement> Parse(string sql)
     {
@@ -24,13 +34,14 @@ internal static class SqlScript
         IReadOnlyList<string>? searchPath = null;
         var line = 1;
         var counted = 0;
+        int? begun = null;
         foreach (var part in Split(sql))
         {
             line += sql.AsSpan(counted..part.Start).Count('\n');
             counted = part.Start;
             try
             {
-                if (TrySetSearchPath(part.Text, ref searchPath)) continue;
+                if (TrySetSearchPath(part.Text, ref searchPath) || TryBeginOrEnd(part.Text, statements, ref begun)) continue;
                 StatementParser.Parse(part.Text);
                 statements.Add(new ScriptStatement(part.Text, line, searchPath));
             }
@@ -40,7 +51,24 @@ internal static class SqlScript
             }
         }
 
+        if (begun is not null) throw new SqlException(SqlErrorKind.Syntax, "The script ends within a transaction. Add COMMIT.");
         return statements.Count > 0 ? statements : throw new SqlException(SqlErrorKind.Syntax, "The script has no statement to run.");
+    }
+
+    /// <summary>The statements of one <see cref="ScriptBlock"/> as a script, in which each keeps its line.</summary>
+    public static string Print(IReadOnlyList<ScriptStatement> block)
+    {
+        var script = new StringBuilder("BEGIN;");
+        var line = 1;
+        foreach (var statement in block)
+        {
+            var path = statement.SearchPath is { } schemas ? SqlText.Literal(string.Join(',', schemas)) : "DEFAULT";
+            script.Append("SET search_path = ").Append(path).Append(';');
+            script.Append('\n', statement.Line - line).Append(statement.Text).Append(';');
+            line = statement.Line + statement.Text.AsSpan().Count('\n');
+        }
+
+        return script.Append(block[0].Block!.Commits ? "COMMIT" : "ROLLBACK").ToString();
     }
 
     /// <summary>Applies a statement if it is SET or RESET search_path.</summary>
@@ -77,5 +105,24 @@ internal static class SqlScript
             while (!tokens.AtEnd && tokens.Peek() != ";") tokens.Skip();
             yield return new SqlFragment(sql[start..tokens.Offset], start);
         }
+    }
+
+    // The open transaction starts with the statement at an index.
+    private static bool TryBeginOrEnd(string sql, List<ScriptStatement> statements, ref int? begun)
+    {
+        string[] verbs = ["BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT"];
+        if (!SqlTokens.StartsWith(sql, verbs)) return false;
+        var tokens = new SqlTokens(sql);
+        var verb = tokens.Peek();
+        var begins = verb is "BEGIN" or "START";
+        if (begins && begun is not null) throw tokens.Error("A transaction is open already. End it with COMMIT first.");
+        if (!begins && begun is null) throw tokens.Error($"{verb} needs an earlier BEGIN.");
+        tokens.Skip();
+        if (!tokens.Accept("TRANSACTION")) tokens.Accept("WORK");
+        if (!tokens.AtEnd) throw tokens.Unsupported($"{verb} … {tokens.Peek()} in a script", "Remove it, or use --postgres-port.");
+        for (var i = begun ?? statements.Count; i < statements.Count; i++)
+            statements[i] = statements[i] with { Block = new ScriptBlock(begun!.Value + 1, Commits: verb is "COMMIT" or "END") };
+        begun = begins ? statements.Count : null;
+        return true;
     }
 }

@@ -6,7 +6,7 @@ namespace Pipeline.Storage;
 /// <summary>The transaction whose staged commits the running request or task sees. A job's id names its transaction.</summary>
 internal sealed partial class TransactionScope : IDisposable
 {
-    private const int IdLength = 16;
+    public const int IdLength = 16;
 
     private static readonly AsyncLocal<TransactionScope?> s_current = new();
 
@@ -64,6 +64,6 @@ internal sealed partial class TransactionScope : IDisposable
 
     public void Dispose() => _hasEnded = true;
 
-    [GeneratedRegex("^[0-9]{8}-[0-9]{6}-[0-9a-z]{8}-t(?<mode>[wr])(?<id>[0-9a-f]{16})$")]
+    [GeneratedRegex("(?:^[0-9]{8}-[0-9]{6}-[0-9a-z]{8}|--statement[0-9]+)-t(?<mode>[wr])(?<id>[0-9a-f]{16})$")]
     private static partial Regex Suffix();
 }

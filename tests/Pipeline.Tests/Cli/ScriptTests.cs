@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Pipeline.Tests.Cli;
 
 /// <summary>Files with several statements, on each route that takes a file.</summary>
@@ -35,6 +37,23 @@ public sealed class ScriptTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal("name\nb;\n", rows, ignoreLineEndingDifferences: true);
         Assert.Matches(@"public\W+new-csv.*\W+hr\W+hr\.staff", await _app.RunAsync("datasets", "--all"));
         Assert.Empty(TemporaryFiles());
+    }
+
+    [Fact]
+    public async Task Transaction_ThatFails_ChangesNothing_AndRunsAsAWholeWhenItIsResumed()
+    {
+        await _app.RunAsync("query", "create table t as select 1 as n; create table u (n int check (n < 2))");
+        await _app.RunAsync("query", "begin; delete from t; rollback");
+        _app.Write("move.sql", "begin; update t set n = n + 1; create schema s; create view s.v as from u; insert into u from t; commit");
+
+        var failed = await _app.TryAsync("submit", "move.sql", "--wait");
+
+        Assert.Contains("u_n_check", failed.Error, StringComparison.Ordinal);
+        Assert.Equal("n\n1\n", await _app.RunAsync("query", "from t", "-o", "csv"), ignoreLineEndingDifferences: true);
+        Assert.Contains("no dataset 's.v'", (await _app.TryAsync("query", "from s.v")).Error, StringComparison.Ordinal);
+        await _app.RunAsync("query", "alter table u drop constraint u_n_check");
+        await _app.RunAsync("restart", Regex.Match(failed.Error, "[0-9]{8}-[0-9]{6}-[0-9a-z]{8}").Value, "--wait");
+        Assert.Equal("n\n2\n", await _app.RunAsync("query", "from t union from s.v", "-o", "csv"), ignoreLineEndingDifferences: true);
     }
 
     [Fact]
