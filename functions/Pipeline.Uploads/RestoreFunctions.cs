@@ -9,8 +9,9 @@ namespace Pipeline.Uploads;
 public sealed class RestoreFunctions(IObjectStore store, DatasetCatalog datasets, TableCommitter tables)
 {
     /// <summary>Makes an earlier version of a dataset the latest, by a new commit. The versions in between stay readable.</summary>
+    /// <remarks>The caller needs ALL on the dataset, as its owner has.</remarks>
     [Function("RestoreDataset")]
-    [RequiresRole(Role.Operator)]
+    [RequiresRole(Role.Submitter)]
     [Query("version", "The version to restore.", 0, int.MaxValue, Required = true)]
     [Answers(200, typeof(DatasetView))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Policy, ProblemTypes.StorageFull)]
@@ -21,6 +22,8 @@ public sealed class RestoreFunctions(IObjectStore store, DatasetCatalog datasets
     {
         var version = Responses.Number(request.Query, "version", 0) ?? throw new SpecException(
             "", "Add ?version=N. The dataset's history lists its versions.", ProblemTypes.InvalidRequest);
+        if (!await datasets.Access.ManagesAsync(DataUse.Dataset(name), cancellationToken))
+            throw new SpecException("", $"Restoring '{name}' needs ALL on it, or the operator role.", ProblemTypes.Forbidden);
         var table = await new TableRestore(store, datasets, tables).RestoreAsync(new DatasetVersion(name, version), cancellationToken);
         return await CommitResponse.CreateAsync(table, () => datasets.DescribeAsync(name, cancellationToken));
     }

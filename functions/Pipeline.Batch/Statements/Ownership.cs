@@ -20,9 +20,24 @@ internal sealed class Ownership(DatasetCatalog datasets, TableCommitter tables)
     public async Task EnsureMayUndropAsync(DroppedEntry entry, string name, CancellationToken ct)
     {
         if (await datasets.Access.IdentifyAsync(ct) is not { IsOperator: false } user) return;
-        var wasTheirs = user.Is(entry.Owner) || user.Is(entry.DroppedBy);
+        var wasTheirs = user.ActsAs(entry.Owner) || user.Is(entry.DroppedBy);
         if (!wasTheirs || !await datasets.Access.ManagesAsync(DataUse.Dataset(name), ct, creator: user.Name))
             await Operators.EnsureAsync($"Only its owner, the user who dropped it and operators may bring back '{name}'.", ct);
+        await EnsureHasNoPseudonymsAsync(name, ct);
+    }
+
+    /// <summary>Checks that the user may give a table a free name.</summary>
+    public async Task EnsureMayRenameToAsync(string name, CancellationToken ct)
+    {
+        await datasets.Access.EnsureMayTakeNameAsync(DataUse.Dataset(name), ct);
+        await EnsureHasNoPseudonymsAsync(name, ct);
+    }
+
+    // Files that are copied there keep their real values.
+    private async Task EnsureHasNoPseudonymsAsync(string name, CancellationToken ct)
+    {
+        if (await datasets.Relations.HasPseudonymsAsync(name, ct))
+            await Operators.EnsureAsync($"'{name}' has pseudonymised columns, so moving a table there needs the operator role.", ct);
     }
 
     private async Task<string?> FindObstacleAsync(Relation relation, CancellationToken ct)

@@ -96,9 +96,11 @@ CREATE MACRO pgf_pg_table_is_visible(id) AS (SELECT _is_visible FROM _classes WH
 CREATE MACRO pgf_pg_collation_is_visible(id) AS true;
 CREATE MACRO pgf_pg_type_is_visible(id) AS true;
 CREATE MACRO pgf_pg_function_is_visible(id) AS true;
-CREATE MACRO pgf_has_table_privilege(a, b) AS b ILIKE '%select%', (a, b, c) AS c ILIKE '%select%';
-CREATE MACRO pgf_has_any_column_privilege(a, b) AS b ILIKE '%select%', (a, b, c) AS c ILIKE '%select%';
-CREATE MACRO pgf_has_column_privilege(a, b, c) AS c ILIKE '%select%', (a, b, c, d) AS d ILIKE '%select%';
+CREATE MACRO _of_own_user(who, answer) AS CASE WHEN typeof(who) <> 'VARCHAR' OR who::VARCHAR = pgf_current_user() THEN answer
+  ELSE error('The privileges of another user are not supported here. Write SHOW GRANTS TO that user.') END;
+CREATE MACRO pgf_has_table_privilege(a, b) AS b ILIKE '%select%', (a, b, c) AS _of_own_user(a, c ILIKE '%select%');
+CREATE MACRO pgf_has_any_column_privilege(a, b) AS b ILIKE '%select%', (a, b, c) AS _of_own_user(a, c ILIKE '%select%');
+CREATE MACRO pgf_has_column_privilege(a, b, c) AS c ILIKE '%select%', (a, b, c, d) AS _of_own_user(a, d ILIKE '%select%');
 CREATE MACRO pgf_has_schema_privilege(a, b) AS b ILIKE '%usage%', (a, b, c) AS c ILIKE '%usage%';
 CREATE MACRO pgf_has_database_privilege(a, b) AS upper(b) = 'CONNECT', (a, b, c) AS upper(c) = 'CONNECT';
 CREATE MACRO pgf_pg_has_role(a, b) AS false, (a, b, c) AS false;

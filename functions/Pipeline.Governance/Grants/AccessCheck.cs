@@ -81,6 +81,11 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
     public async Task<bool> MaySeeSpecAsync(DataUse use) =>
         graph.OfSpec(use) is { IsPrivate: false } spec && (!rules.HasGrants || await FindClosedSourceAsync(spec) is null);
 
+    /// <summary>The closed source that would keep the user from an object which they may read now, if it had further sources.</summary>
+    public async Task<AccessNode?> FindLockoutAsync(AccessNode node, IEnumerable<SourceRef> added) =>
+        _user.IsOperator || await FindDenialAsync(node.Subject, Privilege.Select) is not null ? null
+            : await FindClosedSourceAsync(node with { Sources = [.. added] });
+
     /// <summary>The closed objects among some sources and all of theirs.</summary>
     public async Task<List<AccessNode>> ClosedAmongAsync(IEnumerable<SourceRef> sources) =>
         [.. (await WalkAsync(sources, node => node.Sources)).Where(IsClosed).DistinctBy(node => node.Subject)];
@@ -94,7 +99,7 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         return $"{_user.Name} lacks {AccessStatement.WordOf(privilege)} on {name}. Ask {grantors} to grant it.";
     }
 
-    private bool Owns(AccessNode node) => _user.Is(OwnerOf(node)?.Name);
+    private bool Owns(AccessNode node) => _user.ActsAs(OwnerOf(node)?.Name);
 
     private bool UsesOwnersRights(AccessNode node) =>
         node.IsPlainView && !Owns(node) && rules.On(node.Subject).GrantedTo(_user) > Privilege.None;

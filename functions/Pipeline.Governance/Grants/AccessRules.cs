@@ -16,7 +16,7 @@ internal sealed record Grant(string Grantee, Privilege Privilege, string? Granto
 
     public bool IsTo(string principal) => NameScope.Same(Grantee, principal);
 
-    public bool AppliesTo(Identity user) => Grantee == Public || user.Is(Grantee) || user.Groups.Any(group => IsTo(GroupPrefix + group));
+    public bool AppliesTo(Identity user) => Grantee == Public || user.ActsAs(Grantee);
 }
 
 /// <summary>The grants on a name. They outlive its object, so that neither a reload nor a DROP opens anything.</summary>

@@ -77,8 +77,7 @@ internal sealed class GrantChange(AccessCheck check, AccessNode node)
     public AccessList SetOwner(string owner)
     {
         EnsureManages();
-        if (owner == Grant.Public || owner.StartsWith(Grant.GroupPrefix, StringComparison.Ordinal))
-            throw new StorageException("An owner is one user. To let a group manage the object, grant it ALL.");
+        if (owner == Grant.Public) throw new StorageException("An owner is a user or a group. To let all manage the object, grant ALL.");
         if (node.IsPlainView && !check.User.IsOperator)
             throw Denied("A view reads with its owner's rights, so only an operator may give it another owner.");
         return _before with { Owner = check.User.Is(owner) ? check.User : new Identity(owner) };
@@ -114,6 +113,6 @@ internal sealed class GrantChange(AccessCheck check, AccessNode node)
             return $"through {Securables.Describe(schema.Subject)}";
         return Owns(node) ? "as its owner" : null;
 
-        bool Owns(AccessNode owned) => user.Is(check.OwnerOf(owned)?.Name);
+        bool Owns(AccessNode owned) => user.ActsAs(check.OwnerOf(owned)?.Name);
     }
 }

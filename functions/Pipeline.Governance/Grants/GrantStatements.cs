@@ -46,9 +46,10 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
 
     public async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct)
     {
-        var rows = show.On is { } on ? RowsOn(await FindAsync(on, ct)) : await AllRowsAsync();
-        if (show.To is null) return rows;
+        if (show.To is null) return show.On is { } only ? RowsOn(await FindAsync(only, ct)) : await AllRowsAsync([]);
         var user = check.Rules.WithGroups(new Identity(await principals.ResolveAsync(show.To, check.Rules, ct)));
+        // The rules do not name the owner of what has had no grant.
+        var rows = show.On is { } on ? RowsOn(await FindAsync(on, ct)) : await AllRowsAsync(await documents.ListCreatedByAsync(user, ct));
         return rows.FindAll(row => new Grant(row.Grantee, Privilege.None, null, []).AppliesTo(user));
     }
 
@@ -66,10 +67,12 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
         return rows;
     }
 
-    private async Task<List<GrantView>> AllRowsAsync()
+    private async Task<List<GrantView>> AllRowsAsync(IEnumerable<string> created)
     {
         var rows = new List<GrantView>();
-        foreach (var subject in check.Rules.Objects.Keys.Order(StringComparer.Ordinal))
+        var lasting = created.Where(subject => !SchemaNames.IsTemporary(Securables.Of(subject)!.Name))
+            .Except(check.Rules.Copies.Keys);
+        foreach (var subject in check.Rules.Objects.Keys.Union(lasting, StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal))
         {
             if (await check.Graph.GetAsync(subject) is var node && IsVisible(node)) rows.AddRange(OwnRowsOf(node));
         }

@@ -17,6 +17,7 @@ internal sealed class GrantedAccess(
 {
     private const int ParallelChecks = 16;
     private const int MaxApplied = 500;
+    private const int MaxNamed = 30;
 
     private static readonly Identity s_app = new("the app", IsOperator: true);
 
@@ -138,6 +139,30 @@ internal sealed class GrantedAccess(
     {
         var check = CheckFor(s_app, await grants.GetAsync(ct), ct);
         return check.Rules.HasGrants && check.IsClosed(await check.Graph.GetAsync(subject));
+    }
+
+    public override async Task<string?> FindLockoutAsync(string subject, IReadOnlyList<DataSource> added, CancellationToken ct)
+    {
+        var app = CheckFor(s_app, await grants.GetAsync(ct), ct);
+        var sources = added.Select(SourceRef.Of).ToList();
+        if (!app.Rules.HasGrants || (await app.ClosedAmongAsync(sources)).Count == 0) return null;
+        var node = await app.Graph.GetAsync(subject);
+        // Those who are no users of the app are known only by their grants, or as the public.
+        var others = new[] { node.Subject, node.Schema?.Subject }.SelectMany(one => app.Rules.On(one).Grants).Select(grant => grant.Grantee)
+            .Append(Grant.Public).Select(name => new Identity(name));
+        var lockouts = new List<(string User, string Source)>();
+        foreach (var user in (await principals.Value.ListAsync(ct)).UnionBy(others, user => user.Name, StringComparer.OrdinalIgnoreCase))
+        {
+            var check = new AccessCheck(app.Rules, app.Graph, user, owner => principals.Value.RefreshAsync(owner, ct));
+            if (await check.FindLockoutAsync(node, sources) is { } closed) lockouts.Add((user.Name, Securables.Describe(closed.Subject)));
+        }
+
+        if (lockouts.Count == 0) return null;
+        var users = string.Join(", ", lockouts.Take(MaxNamed).Select(one => one.User));
+        var more = lockouts.Count > MaxNamed ? $" and {lockouts.Count - MaxNamed:N0} more" : "";
+        return $"{Securables.Describe(subject)} now has data from {string.Join(", ", lockouts.Select(one => one.Source).Distinct())}, "
+            + $"so these can no longer use it or what is derived from it: {users}{more}. "
+            + "A GRANT on it by an owner of that data opens it again.";
     }
 
     public override async Task BeforeDeleteAsync(string subject, CancellationToken ct)

@@ -39,6 +39,10 @@ internal sealed class Principals(UserStore users)
             await users.FindByNameAsync(name, TimeSpan.Zero, ct) is { } user ? UserStore.Prefix + user.Name : null;
     }
 
+    /// <summary>The app's users. Accounts of Microsoft Entra and host keys cannot be listed.</summary>
+    public async Task<IEnumerable<Identity>> ListAsync(CancellationToken ct) => (await users.ReadAsync(ct)).Users
+        .Select(user => new Identity(UserStore.Prefix + user.Name, AccessSettings.RoleOf(user.Role) == Role.Operator));
+
     /// <summary>A stored identity with its current role. Only the app's own users can be looked up.</summary>
     public async Task<Identity> RefreshAsync(Identity stored, CancellationToken ct)
     {

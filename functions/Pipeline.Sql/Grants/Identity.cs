@@ -9,4 +9,7 @@ internal sealed record Identity(string Name, bool IsOperator = false)
     public IReadOnlyList<string> Groups { get; init; } = [];
 
     public bool Is(string? name) => string.Equals(Name, name, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether a name with its kind is that of the user, or of one of their groups.</summary>
+    public bool ActsAs(string? name) => Is(name) || Groups.Any(group => NameScope.Same($"group:{group}", name ?? ""));
 }

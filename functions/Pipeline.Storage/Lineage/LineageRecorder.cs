@@ -32,6 +32,19 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
         return after with { Sources = kept, IsIncomplete = after.IsIncomplete || kept.Count < after.Sources.Count };
     }
 
+    /// <summary>A notice that names who loses access to an existing table through its new lineage; null if nobody does.</summary>
+    public async Task<string?> FindLockoutAsync(DeltaSnapshot? before, TableLineage? after, CancellationToken ct)
+    {
+        if (before is null || after is null) return null;
+        var known = TableLineage.Of(before.Metadata).Sources.Where(IsDirect).Select(KeyOf);
+        var added = after.Sources.Where(IsDirect).ExceptBy(known, KeyOf).ToList();
+        return added.Count == 0 ? null : await datasets.Access.FindLockoutAsync(DataUse.Dataset(before.Dataset), added, ct);
+
+        static bool IsDirect(DataSource source) => source.Via is null;
+
+        static DataSource KeyOf(DataSource source) => source with { IsReplaced = false };
+    }
+
     private static List<DataSource> SourcesOfStream(string dataset)
     {
         if (DataFlow.Current?.Use is not { } use || !use.OutputDatasets.Contains(dataset)) return [];

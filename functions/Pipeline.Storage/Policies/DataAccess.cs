@@ -101,6 +101,10 @@ internal class DataAccess
     /// <summary>Whether a subject, or its schema, has had a grant.</summary>
     public virtual Task<bool> IsClosedAsync(string subject, CancellationToken ct) => Task.FromResult(false);
 
+    /// <summary>A notice that names who can no longer read a table once it has further sources; null if all still can.</summary>
+    public virtual Task<string?> FindLockoutAsync(string subject, IReadOnlyList<DataSource> added, CancellationToken ct) =>
+        Task.FromResult<string?>(null);
+
     /// <summary>Comes before a table or a model is deleted, so that what was derived from it stays as closed as its sources.</summary>
     public virtual Task BeforeDeleteAsync(string subject, CancellationToken ct) => Task.CompletedTask;
 

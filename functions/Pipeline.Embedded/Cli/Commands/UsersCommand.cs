@@ -126,17 +126,29 @@ internal sealed class UserRenewCommand : Verb
 internal sealed class UserRemoveCommand : Verb
 {
     private readonly Argument<string> _user = UsersCommand.User();
+    private readonly Option<string?> _successor = new("--reassign-to")
+    {
+        Description = "The user or group that becomes the owner of their schemas, tables and views",
+        HelpName = "NAME",
+    };
 
     public UserRemoveCommand()
-        : base("remove", "Remove a user and revoke their key") => Arguments.Add(_user);
+        : base("remove", "Remove a user and revoke their key")
+    {
+        Arguments.Add(_user);
+        Options.Add(_successor);
+    }
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var name = parsed.GetRequiredValue(_user);
         await using var app = await context.ConnectAsync();
         var pauses = await UsersCommand.PauseNotesAsync(app.Client, name, context.Interrupted);
+        var successor = parsed.GetValue(_successor);
+        var owned = successor is null ? await OwnedObjects.DescribeAsync(app.Client, name, context.Interrupted)
+            : await OwnedObjects.ReassignAsync(app.Client, name, successor, context.Interrupted);
         await app.Client.RemoveUserAsync(name, context.Interrupted);
         context.Note($"User {Shown.Text(name)} was removed. The key is no longer accepted.");
-        pauses.ForEach(note => context.Note(note));
+        foreach (var note in pauses.Concat(owned)) context.Note(note);
     }
 }
