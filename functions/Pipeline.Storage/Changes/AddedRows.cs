@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 
 namespace Pipeline.Storage;
 
@@ -76,7 +77,8 @@ internal static class AddedRows
         var isDelete = operation == "DELETE";
         if (operation == "RESTORE" ? added.Count + removed.Count > 0 : removed.Count > 0 && !isDelete && !s_writes.Contains(operation))
             throw new UntrackedRowsException($"version {version} ({operation}) changed existing rows");
-        var isRestated = operation.StartsWith("CREATE OR REPLACE", StringComparison.Ordinal) || added.Exists(IsRestatement);
+        var replacesAll = operation.StartsWith("CREATE OR REPLACE", StringComparison.Ordinal);
+        var isRestated = replacesAll || added.Exists(IsRestatement);
         if (!mayRepeat && isRestated && added.Count > 0 && !removed.IsSubsetOf(files.Keys))
             throw new UntrackedRowsException($"version {version} ({operation}) replaced rows that were read, perhaps by the same rows");
 
@@ -88,9 +90,17 @@ internal static class AddedRows
         var names = removed.Count == 0 ? [] : fresh.Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
         if (names.Count > 0)
             removed.UnionWith(files.Where(file => names.Contains(UploadOrigin.NameOf(file.Value) ?? "")).Select(f => f.Key));
+        // A restatement replaces whole partitions, with the rows of files that a compaction has merged.
+        var partitions = commit.Where(action => isRestated && action.Remove?.DataChange == true)
+            .Select(action => PartitionOf(action.Remove!.PartitionValues)).ToHashSet();
+        if (isRestated)
+            removed.UnionWith(files.Keys.Where(id => replacesAll || partitions.Contains(PartitionOf(files[id].PartitionValues))));
         foreach (var id in removed) files.Remove(id);
         foreach (var file in fresh) files[IdOf(file.Path)] = file;
     }
+
+    private static string PartitionOf(IReadOnlyDictionary<string, string?>? values) =>
+        JsonSerializer.Serialize(values?.OrderBy(value => value.Key, StringComparer.Ordinal).ToList() ?? []);
 
     private static string? SourceOf(DeltaAdd file) => file.Tags?.GetValueOrDefault(RewriteOf);
 

@@ -34,6 +34,6 @@ internal sealed record ReadPosition(string AppId, long From, long To)
     /// <summary>What becomes of a table's positions when rows from elsewhere replace all of its own. An empty table starts over.</summary>
     public static IEnumerable<DeltaTransaction> AfterReplace(DeltaSnapshot? output, bool isEmpty) =>
         from txn in output?.Transactions.Values ?? []
-        where txn.AppId.StartsWith(Prefix, StringComparison.Ordinal) && txn.Version != None
+        where txn.AppId.StartsWith(Prefix, StringComparison.Ordinal) && !(isEmpty && txn.Version == None)
         select txn with { Version = isEmpty ? None : Lost };
 }

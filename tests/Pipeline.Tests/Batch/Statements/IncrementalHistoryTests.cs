@@ -69,6 +69,21 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
         bool SawBoth() => _completed > _rejected && (_rejected > 0 || job == Job.Upsert);
     }
 
+    [Theory]
+    [InlineData(Job.Mirror, "Upload Upload Compact RewriteSource", true)]
+    [InlineData(Job.Append, "EmptyOutput RefillOutput", false)]
+    public async Task Run_AfterRowsWereWrittenAgain_AddsNoneTwice(Job job, string steps, bool completes)
+    {
+        using var history = new History(job);
+        await history.StartAsync();
+        await history.ChangeAsync(Step.Upload);
+        await history.RunAsync();
+
+        foreach (var step in steps.Split(' ')) await history.ChangeAsync(Enum.Parse<Step>(step));
+
+        Assert.Equal(completes, await history.RunAsync());
+    }
+
     private sealed class History(Job job) : IDisposable
     {
         private readonly GrowingDataset _t = new();
