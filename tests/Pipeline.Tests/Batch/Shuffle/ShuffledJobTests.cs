@@ -41,7 +41,6 @@ public sealed class ShuffledJobTests : IDisposable
     [LongData("select id, count(*) as c, max(text) as t from s group by id having count(*) < 2", "scan 1, reduce 2")]
     [LongData("select text as u, count(*) as c, sum(k) as n from s group by all", "scan 1, reduce 2")]
     [InlineData("select s.id, price, rank() over (partition by s.k order by price, s.id) as place from s join o on s.id = o.id", "shuffle 1, shuffle 2, reduce 3, reduce 4")]
-    [LongData("select id, count(*) over (partition by 1) as c, count(*) over (partition by id) as d from s", "")]
     public async Task Run_TablesTooLargeForATask_GivesDuckDbsAnswer(string query, string stages)
     {
         var (shape, outcome) = await _bed.RunAsync(Spec(query));
@@ -49,6 +48,19 @@ public sealed class ShuffledJobTests : IDisposable
         Assert.Equal(stages, string.Join(", ", shape.Stages.Select(s => s.Name)));
         Assert.All(shape.Stages, s => Assert.True(s.Tasks > 1));
         AssertSame(query, outcome);
+        Assert.Empty(Shuffles());
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Run_WindowOverAllRowsBesideAPartitionedOne_IsSplit()
+    {
+        const string Query = "select id, count(*) over (partition by 1) as c, count(*) over (partition by id) as d from s";
+
+        var (shape, outcome) = await _bed.RunAsync(Spec(Query));
+
+        Assert.Equal(["scan 1", "derive 2", "shuffle 3", "reduce 4"], shape.Stages.Select(s => s.Name));
+        AssertSame(Query, outcome);
         Assert.Empty(Shuffles());
     }
 

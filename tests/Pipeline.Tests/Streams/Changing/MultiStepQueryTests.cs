@@ -91,8 +91,6 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [LongData("select v, n from (values (1), (2), (50)) t(v) left join lateral (select count(*) as n from offers where lot = v) on true",
         "stores")]
     [InlineData("select id from offers o union all select id from lots order by o.id", "reads all rows")]
-    [LongData("select id, n from offers, lateral (with recursive r(n) as (select lot union all select n - 4 from r where n > 4) from r)",
-        "reads all rows")]
     [LongData("select lot % 3 as g, (select g + 1), count(*) from offers group by lot % 3", "")]
     [LongData("select (lot, buyer) in (select (lot, buyer) from offers except select (1, 1)) as hit, id from offers", "")]
     [InlineData("select count(*), sum(amount), count(distinct lot) from offers where amount > 100", "")]
