@@ -168,7 +168,11 @@ public sealed class QueryPlanner
         if (reason is not null && !hasConditions && large is null && Shortcuts is null) return plan;
         try
         {
-            var logical = new LogicalPlan(new ExpressionCompiler(binder, cancellationToken), read, query);
+            var compiler = new ExpressionCompiler(binder, cancellationToken);
+            // A PIVOT names columns after the text of its expressions.
+            if (!query.Everything().Any(node => node.Type() == "PIVOT"))
+                DoubleLiterals.ToCasts(compiler, query, query.Everything().Where(node => node.Type() == "SELECT_NODE"));
+            var logical = new LogicalPlan(compiler, read, query);
             var selectsPartitions = volatility is null && logical.SelectsPartitions;
             plan = plan with { Reads = reads.ConvertAll(logical.Narrow), SelectsPartitions = selectsPartitions };
             if (Shortcuts is not null && functions.WhyOneTask is null && TakeShortcut(plan, logical, Shortcuts) is { } quick) return quick;

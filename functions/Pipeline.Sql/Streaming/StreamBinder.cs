@@ -69,23 +69,9 @@ internal sealed class StreamBinder(
 
         _checks.CheckSyntax(query);
         foreach (var call in query.Everything().Where(_checks.ReadsClock).ToList()) call.Become(_compiler.Parse([TemporalFilter.Now])[0]);
-        if (sources[0].Rules.Layout == StateLayout.Current) KeepDoubleLiterals(query);
+        // States of earlier layouts hold these literals as decimals.
+        if (sources[0].Rules.Layout == StateLayout.Current) DoubleLiterals.ToCasts(_compiler, query, [query]);
         return query;
-    }
-
-    // DuckDB prints 1e3 as 1000.0, which is a DECIMAL. States of earlier layouts have that type.
-    private void KeepDoubleLiterals(JsonObject query)
-    {
-        foreach (var item in query.Objects("select_list").Where(item => item.Text("alias") == "" && item.Everything().Any(IsDouble)))
-        {
-            if (!item.Everything().Any(node => node.IsExpression("STAR"))) item["alias"] = _compiler.Print(item);
-        }
-
-        foreach (var literal in query.Everything().Where(IsDouble).ToList())
-            literal.Become(_compiler.Parse([$"CAST('{literal["value"]!["value"]}' AS DOUBLE)"])[0].WithAlias(literal.Text("alias")));
-
-        static bool IsDouble(JsonObject node) =>
-            node.IsExpression("CONSTANT") && node.Object("value")?.Object("type")?.Text("id") == "DOUBLE";
     }
 
     // The enqueued time and the sequence number are there to be named; a star means a source's own columns. Only where a single source

@@ -55,9 +55,10 @@ internal sealed class QuantileRule(Distributor distributor, AggregateNode aggreg
 
         string? Quantile(JsonObject fraction)
         {
+            var typed = Compiler.Print(fraction);
+            var literal = fraction.IsExpression("CONSTANT") ? typed : DoubleLiterals.TextOf(fraction);
             // A negative fraction counts from the end.
-            if (!fraction.IsExpression("CONSTANT") || Compiler.Print(fraction) is not [>= '0' and <= '9', ..] literal) return null;
-            var typed = fraction.Object("value")?.Object("type")?.Text("id") == "DOUBLE" ? $"CAST({literal} AS DOUBLE)" : literal;
+            if (literal is not [>= '0' and <= '9', ..]) return null;
             if (call.Name == "quantile_cont") return Interpolate(value, typed);
             return At(value, rows => $"greatest(1, {rows} - floor({rows} - {rows} * {typed}))").Name;
         }

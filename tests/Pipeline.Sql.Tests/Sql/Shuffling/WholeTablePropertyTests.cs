@@ -23,12 +23,19 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
         Gen.Select(ShuffleTables.Any, Gen.Int)
             .SampleAsync(TestTier.Count(6, 60), output, c => CheckSortAsync(c.Item1, new Random(c.Item2)));
 
+    [Theory]
+    [InlineData("SELECT quantile_cont(i, 3e-1), quantile_disc(n, [1e-1, 7e-1]) FROM a")]
+    [InlineData("SELECT i * 1e-1, sum(d * 1e3), any_value(typeof(d + 1e0)) FROM a WHERE n > -2.5e0 GROUP BY i * 1e-1")]
+    [InlineData("SELECT \"(i * 1000.0)\" FROM (SELECT i * 1e3 FROM a)")]
+    public Task Plan_LiteralWithAnExponent_IsSplitAndStaysADouble(string sql) =>
+        ShuffleTables.Any.SampleAsync(3, output, tables => CheckAsync(tables, [new GeneratedQuery(sql, false, [])]));
+
     private static async Task CheckSortAsync(ShuffleTables tables, Random random)
     {
         using var folder = new TemporaryFolder();
         using var session = DuckDbSession.Open();
         var runner = new SplitRunner(folder.Path, tables.Schemas, tables.Write(session, folder.Path), session);
-        var sizes = new TableSizes(tables.Schemas.ToDictionary(table => table.Name, table => Size(table) with { Tasks = 3 }), false)
+        var sizes = new TableSizes(tables.Schemas.ToDictionary(table => table.Name, table => Size(table) with { Tasks = 5 }), false)
         {
             TaskBytes = TaskBytes,
             MaxDirectPartitions = 2,
