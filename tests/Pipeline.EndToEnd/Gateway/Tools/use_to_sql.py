@@ -20,9 +20,11 @@ with engine.connect().execution_options(stream_results=True) as connection:
     read = pandas.concat(pandas.read_sql(query, connection, params={"least": 0}, chunksize=20), ignore_index=True)
 pandas.testing.assert_frame_equal(read.drop(columns="index"), frame, check_exact=True, check_dtype=False)
 
+with engine.begin() as connection:
+    connection.exec_driver_sql("create table keyed (a int, b int, c text unique, primary key (b, a))")
 try:
     with engine.begin() as connection:
-        connection.exec_driver_sql("create table keyed (a int, b int, c text unique, primary key (b, a))")
+        connection.exec_driver_sql("create table rolled_back (a int)")
         connection.exec_driver_sql("insert into keyed values (1, 1, 'x'), (1, 1, 'y')")
     raise AssertionError("The key was not enforced.")
 except sqlalchemy.exc.IntegrityError:
@@ -30,5 +32,6 @@ except sqlalchemy.exc.IntegrityError:
 
 inspector = sqlalchemy.inspect(engine)
 assert "by_pandas" in inspector.get_table_names()
+assert "rolled_back" not in inspector.get_table_names()
 assert inspector.get_pk_constraint("keyed")["constrained_columns"] == ["b", "a"]
 assert [index["column_names"] for index in inspector.get_indexes("keyed")] == [["c"]]
