@@ -188,8 +188,18 @@ internal sealed class CatalogCommands(
     private static TableChange? Truncate(DeltaSnapshot table, CatalogStatement statement)
     {
         var change = new TableChange(statement.Operation) { Removed = [.. table.Files.Values] };
-        if (statement.RestartsIdentity && IdentityCounters.AreIn(table)) return IdentityCounters.Restarting(change);
-        return table.Files.Count > 0 ? change : null;
+        if (!statement.RestartsIdentity || !IdentityCounters.AreIn(table)) return table.Files.Count > 0 ? change : null;
+
+        // PostgreSQL restarts only a sequence that its column owns, and names those after the column.
+        foreach (var column in table.Columns)
+        {
+            var value = ColumnDefinition.DefaultOf(column);
+            if (!IdentityColumn.Is(value) || value.EndsWith($"_{column.Name}_seq')", StringComparison.Ordinal)) continue;
+            var message = $"The sequence in {value} may not belong to the column '{column.Name}'. Leave out RESTART IDENTITY.";
+            throw new SqlException(SqlErrorKind.Binding, message) { Code = ErrorCodes.NotSupported };
+        }
+
+        return IdentityCounters.Restarting(change);
     }
 
     private static TableChange? ClusterBy(DeltaSnapshot table, IReadOnlyList<string> names, string operation)

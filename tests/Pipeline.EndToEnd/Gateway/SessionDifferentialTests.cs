@@ -97,7 +97,7 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
             "update t set n = n * 1.1 where id = 1 returning code, n; update t set n = 0 where false returning 1",
             "select t.*, sum(u.id) from t join u on u.t <= t.id group by t.id order by code nulls last, id",
             "delete from t using u where t.id = 2 returning t.*",
-            "truncate u restart identity; alter table u drop column t, add column note text default 'x', add primary key (id)",
+            "truncate u; alter table u drop column t, add column note text default 'x', add primary key (id)",
             "insert into u default values returning *",
         ];
         string[] failures =
@@ -110,6 +110,10 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
         foreach (var sql in failures) Assert.False(await CompareAsync(postgres.Connection, ours, sql));
 
         Assert.True(await CompareAsync(postgres.Connection, ours, "select * from t order by id"));
+        Assert.True(await CompareAsync(postgres.Connection, ours, "truncate t restart identity"));
+        Assert.True(await CompareAsync(postgres.Connection, ours, "insert into t default values returning id"));
+        var unowned = await Assert.ThrowsAsync<PostgresException>(() => ours.TextAsync("truncate u restart identity"));
+        Assert.Contains("Leave out RESTART IDENTITY", unowned.Message, StringComparison.Ordinal);
     }
 
     [Fact]
