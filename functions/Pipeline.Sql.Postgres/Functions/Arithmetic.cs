@@ -26,7 +26,7 @@ internal static class Arithmetic
 
         if (name == "%") return Remainder(left, right);
         if (!left.Type.IsExact || !right.Type.IsExact) return Approximately(name, left, right);
-        if (name == "/") return Decimals.Quotient(left, right);
+        if (name == "/") return Decimals.CheckedQuotient(left, right);
         if (name != "*" || !IsTooLong(left.Type, right.Type)) return Exactly(name, left, right, widens: !context.DefinesColumns);
         var product = Decimals.RoundedProduct(left, right);
         if (!left.Type.IsRounded && !right.Type.IsRounded) context.Notify($"A product is rounded to {product.Type.Scale} decimal places.");

@@ -24,6 +24,27 @@ internal static class Decimals
     // The product of two such fractions fits.
     private const int MaxFractionDigits = 37;
 
+    // How many digits of a quotient must be right.
+    private const int MinSignificantDigits = 5;
+
+    /// <summary>A <see cref="Quotient"/> that fails where it is too small for its scale. PostgreSQL would choose another.</summary>
+    public static Value CheckedQuotient(Value dividend, Value divisor)
+    {
+        var quotient = Quotient(dividend, divisor);
+        var scale = quotient.Type.Scale;
+        var divisorDigits = divisor.Constant?.All(c => char.IsAsciiDigit(c) || c == '.') == true
+            ? divisor.Constant.Split('.')[0].Length : divisor.Type.Precision - divisor.Type.Scale;
+        // The last places of a rounded dividend are noise already.
+        if (dividend.Type.IsRounded || dividend.Type.Scale + divisorDigits + MinSignificantDigits <= scale) return quotient;
+        var message = $"A quotient that is too small for {scale} decimal places is not supported. Cast an operand to double precision.";
+        return new Value(Let(dividend, divisor, (x, y) =>
+        {
+            var units = $"abs(CAST({x} AS DOUBLE) / CAST({y} AS DOUBLE) * {PowerOfTen(scale)})";
+            var isInexact = $"abs({units} - round({units})) * {PowerOfTen(MinSignificantDigits)} > {units}";
+            return Errors.FailIf(isInexact, message, Quotient(x, y).Sql);
+        }), quotient.Type);
+    }
+
     /// <summary>The quotient of two exact numbers. The divisor has been checked for zero.</summary>
     public static Value Quotient(Value dividend, Value divisor)
     {

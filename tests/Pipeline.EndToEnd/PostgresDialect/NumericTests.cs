@@ -22,7 +22,7 @@ public sealed class NumericTests(DialectSite site, ITestOutputHelper output)
         await using var pipeline = await site.OpenPipelineAsync();
         var random = new Random(Seeds.Next(output));
         var rows = Enumerable.Range(0, TestTier.Count(40, 400)).Select(i => $"({i}, {Number(leftScale)}, {Number(rightScale)})");
-        var from = $"from (values {string.Join(", ", rows)}) v (i, a, b) where b <> 0 order by i";
+        var from = $"from (values {string.Join(", ", rows)}) v (i, a, b) where b <> 0 and (a = 0 or abs(a) >= 0.001) order by i";
         var scale = Math.Max(16, leftScale);
 
         var expected = await postgres.TextAsync($"""
@@ -48,5 +48,16 @@ public sealed class NumericTests(DialectSite site, ITestOutputHelper output)
 
         Assert.Equal("0", await pipeline.TextAsync("select count(*) from fees where round(fee, 2) <> round(cents * 0.0015, 2)"));
         Assert.Equal(50.005m, await average.ExecuteScalarAsync());
+    }
+
+    [Theory]
+    [InlineData("0.000000001 / 300000000000.0")]
+    [InlineData("a / b from (values (1.0, 3), (1.0, 3000000000000)) v (a, b)")]
+    public async Task Quotient_TooSmallForItsScale_IsRejectedUnlessItIsExact(string quotient)
+    {
+        await using var pipeline = await site.OpenPipelineAsync();
+
+        Assert.Contains("double precision", (await SqlResult.OfAsync(pipeline, $"select {quotient}")).Error?.MessageText);
+        Assert.Equal("0.0000000000002500", await pipeline.TextAsync("select 1.0 / 4000000000000"));
     }
 }

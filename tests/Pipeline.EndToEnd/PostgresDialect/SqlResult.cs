@@ -7,6 +7,8 @@ namespace Pipeline.EndToEnd.PostgresDialect;
 /// <summary>What a server answers to a statement, as the text that it sends.</summary>
 internal sealed record SqlResult(IReadOnlyList<(string Name, string Type)> Columns, IReadOnlyList<string?[]> Rows, PostgresException? Error)
 {
+    private bool HasQuotient { get; init; }
+
     public static async Task<SqlResult> OfAsync(NpgsqlConnection connection, string sql)
     {
         try
@@ -19,7 +21,7 @@ internal sealed record SqlResult(IReadOnlyList<(string Name, string Type)> Colum
             var columns = indexes.ConvertAll(i => (reader.GetName(i), reader.GetPostgresType(i).Name));
             var rows = new List<string?[]>();
             while (await reader.ReadAsync()) rows.Add([.. indexes.Select(i => reader.IsDBNull(i) ? null : reader.GetString(i))]);
-            return new SqlResult(columns, rows, null);
+            return new SqlResult(columns, rows, null) { HasQuotient = sql.Contains('/') || sql.Contains("avg(") };
         }
         catch (PostgresException e)
         {
@@ -54,12 +56,12 @@ internal sealed record SqlResult(IReadOnlyList<(string Name, string Type)> Colum
         || (type, expected) is ("double precision", "numeric") or ("json", "jsonb") or ("text", "character varying" or "character")
             or ("text[]", "character varying[]" or "character[]");
 
-    private static bool IsSame(string value, string expected, string type) => type switch
+    private bool IsSame(string value, string expected, string type) => type switch
     {
         "double precision" => IsClose(value, expected, 1e-11),
         "real" => IsClose(value, expected, 1e-6),
         // PostgreSQL chooses the scale of each quotient. NumericTests checks all digits of ours.
-        "numeric" when value.Split('.') is [_, { Length: >= 16 }] => IsClose(value, expected, 1e-11),
+        "numeric" when HasQuotient && value.Split('.') is [_, { Length: >= 16 }] => IsClose(value, expected, 1e-11),
         "numeric" => WithoutTrailingZeros(value) == WithoutTrailingZeros(expected),
         "timestamp with time zone" => IsSameInLocalMeanTime(value, expected),
         "json" => JsonElement.DeepEquals(JsonElement.Parse(value), JsonElement.Parse(expected)),
