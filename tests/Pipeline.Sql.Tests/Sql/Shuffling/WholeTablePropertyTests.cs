@@ -41,8 +41,8 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
             MaxDirectPartitions = 2,
         };
         string[] directions = ["ASC", "DESC", "ASC NULLS FIRST", "DESC NULLS FIRST"];
-        var keys = tables.Schemas[0].Columns.Where(column => column.Type is not ("DOUBLE" or "FLOAT")).Select(column => column.Name)
-            .OrderBy(_ => random.Next()).Take(1 + random.Next(3)).ToList();
+        var keys = tables.Schemas[0].Columns.Where(column => column.Type is not ("DOUBLE" or "FLOAT") && Ordering.HasPlace(column.Type))
+            .Select(column => column.Name).OrderBy(_ => random.Next()).Take(1 + random.Next(3)).ToList();
         var rows = random.Next(3) == 0 ? "(FROM a UNION ALL FROM a)" : "a";
         var sql = $"SELECT {string.Join(", ", keys)} FROM {rows}"
             + $" ORDER BY {string.Join(", ", keys.Select(key => $"{key} {directions[random.Next(directions.Length)]}"))}";
