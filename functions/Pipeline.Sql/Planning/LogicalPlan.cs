@@ -16,8 +16,8 @@ internal sealed class LogicalPlan
         _compiler = compiler;
         (var root, _shared) = PlanBuilder.Build(compiler, tables, query);
         var demands = new DemandPushdown(compiler);
-        _root = demands.Run(PredicatePushdown.Run(root, _shared, pushesHaving: true));
-        foreach (var cte in _shared) cte.Root = demands.Run(cte.Root);
+        _root = BarrierPruning.Run(demands.Run(PredicatePushdown.Run(root, _shared, pushesHaving: true)));
+        foreach (var cte in _shared) cte.Root = BarrierPruning.Run(demands.Run(cte.Root));
     }
 
     /// <summary>The operator that emits the result.</summary>

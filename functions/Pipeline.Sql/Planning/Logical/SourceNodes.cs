@@ -11,7 +11,7 @@ internal sealed record ScanNode(TableSchema Table, IReadOnlyList<PlanColumn> Rea
     /// <summary>Which of its rows are needed; null for all.</summary>
     public RowDemand? Demand { get; init; }
 
-    /// <summary>Constant conditions further up the plan. Unless all of them are true, none of its rows are needed.</summary>
+    /// <summary>Conditions further up the plan, which only prune files. A row is needed only if all of them are true.</summary>
     public IReadOnlyList<SqlExpr> Guards { get; init; } = [];
 }
 
