@@ -8,8 +8,8 @@ namespace Pipeline.Batch;
 /// and packs the rest into tasks.</summary>
 public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, BatchScoring scoring, BatchPublisher publisher)
 {
-    /// <summary>Finds the values of a PIVOT that lists none; without it, such a query is rejected.</summary>
-    internal PlanningQueries? Pivots { get; init; }
+    /// <summary>Runs the queries that a plan depends on, such as that for the values of a PIVOT.</summary>
+    internal PlanningQueries? Reader { get; init; }
 
     /// <summary>Gives the rows of information_schema. It is resolved late, because it plans the queries of views.</summary>
     internal Lazy<CatalogReader>? Catalog { get; init; }
@@ -59,7 +59,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         if (jobId is null && spec.Handler.WhyOperator(spec) is { } reason) await Operators.EnsureAsync(reason, cancellationToken);
         if (spec.IsErased)
             throw new SpecException("/query", "An erasure has removed the values from this SQL, so it cannot run. Submit a new job.");
-        var lowering = new QueryLowering(catalog, publisher.Tables, queries, Pivots, jobId is not null)
+        var lowering = new QueryLowering(catalog, publisher.Tables, queries, Reader, jobId is not null)
         {
             Catalog = Catalog,
             Streams = publisher.Streams,
@@ -114,7 +114,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             IsDeterministic = query.IsDeterministic,
             Checks = spec.Checks,
             Export = spec.Export,
-            Sources = OutputSources.Of(spec, open, plan),
+            Sources = await OutputSources.FindAsync(lowered, open, plan),
             Notes = lowered.Statement?.Refresh is { } refresh
                 ? [$"Refresh: {refresh.Mode}, because {refresh.Reason}.", .. plan.Notes] : plan.Notes,
             Positions =

@@ -24,7 +24,7 @@ public static class BatchServices
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
             Disk = TaskDisk.Of(provider.GetService<IConfiguration>()),
-            Pivots = provider.GetRequiredService<PlanningQueries>(),
+            Reader = provider.GetRequiredService<PlanningQueries>(),
             Catalog = new Lazy<CatalogReader>(provider.GetRequiredService<CatalogReader>),
             Slots = provider.GetService<TaskPlacement>() is { } placement
                 ? new ClusterSlots(placement, provider.GetRequiredService<TimeProvider>()) : null,

@@ -21,6 +21,7 @@ public static class TrainingServices
                     Labels = new LabelGuard(provider.GetRequiredService<IObjectStore>()),
                 })
             .AddSingleton<IJobKind, EvaluationJobKind>()
+            .AddSingleton<IErasureStep, ModelSubjects>()
             .AddSingleton<EvaluationPlanner>()
             .AddSingleton<EvaluationScorer>()
             .AddSingleton<EvaluationCommitter>()

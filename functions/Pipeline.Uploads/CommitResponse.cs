@@ -9,8 +9,9 @@ internal static class CommitResponse
     /// <param name="committed">The new version; null if the request has made none.</param>
     /// <param name="describe">Reads the description from storage.</param>
     /// <param name="upload">What an upload has done.</param>
+    /// <param name="notices">Who has gained or lost access.</param>
     public static async Task<IActionResult> CreateAsync(
-        DeltaSnapshot? committed, Func<Task<DatasetView>> describe, UploadSummary? upload = null)
+        DeltaSnapshot? committed, Func<Task<DatasetView>> describe, UploadSummary? upload = null, IReadOnlyList<string>? notices = null)
     {
         DatasetView view;
         try
@@ -23,6 +24,6 @@ internal static class CommitResponse
             view = new(committed.Dataset, committed.Files.Count, bytes, committed.Metadata.PartitionColumns, Version: committed.Version);
         }
 
-        return Responses.Ok(view with { Upload = upload });
+        return Responses.Ok(view with { Upload = upload, Notices = notices });
     }
 }

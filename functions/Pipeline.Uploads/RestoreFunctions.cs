@@ -24,7 +24,8 @@ public sealed class RestoreFunctions(IObjectStore store, DatasetCatalog datasets
             "", "Add ?version=N. The dataset's history lists its versions.", ProblemTypes.InvalidRequest);
         if (!await datasets.Access.ManagesAsync(DataUse.Dataset(name), cancellationToken))
             throw new SpecException("", $"Restoring '{name}' needs ALL on it, or the operator role.", ProblemTypes.Forbidden);
+        var notices = ReadWarnings.Collect();
         var table = await new TableRestore(store, datasets, tables).RestoreAsync(new DatasetVersion(name, version), cancellationToken);
-        return await CommitResponse.CreateAsync(table, () => datasets.DescribeAsync(name, cancellationToken));
+        return await CommitResponse.CreateAsync(table, () => datasets.DescribeAsync(name, cancellationToken), notices: notices.All);
     }
 }

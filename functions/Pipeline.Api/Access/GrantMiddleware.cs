@@ -32,6 +32,8 @@ internal sealed partial record RouteTarget(string Collection, string Parameter, 
     public static RouteTarget? Of(HttpTriggerAttribute? trigger, Role? role)
     {
         if (trigger?.Route is not { } route || Template().Match(route) is not { Success: true } match) return null;
+        // A restore is judged by the version that it restores.
+        if (route == "api/datasets/{name}/restore") return null;
         // A restart reads the spec, and is admitted as a new job of the caller.
         var onlyReads = role == Role.Reader || trigger.Methods?.All(HttpMethods.IsGet) == true || route == "api/jobs/{id}/restart";
         return new RouteTarget(match.Groups[1].Value, match.Groups[2].Value, onlyReads ? Privilege.Select : Privilege.Modify);

@@ -120,6 +120,13 @@ internal sealed class DefinitionTarget(PlannedStatement statement, CatalogComman
     // The others may copy, check or delete all files of a table.
     public override bool IsQuick => command.Statement is { IsDefinition: true } or { Action: CatalogAction.Comment };
 
+    protected override IReadOnlyList<string> Redefined => command.Statement switch
+    {
+        { Renames: true } rename => [rename.Target, rename.NewName!],
+        { IsDefinition: true } or { Drops: true } => [command.Statement.Target, .. (_statement.Cascaded ?? []).Select(view => view.Name)],
+        _ => [],
+    };
+
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
         await publisher.Commands.DropDependentsAsync(_statement, ct);

@@ -41,7 +41,7 @@ internal sealed class GrantTarget(PlannedStatement statement, AccessStatement ac
 {
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
-        await publisher.Datasets.Access.RunAsync(access, $"{run.JobId}~{run.Run}", ct);
+        ReadWarnings.Add(await publisher.Datasets.Access.RunAsync(access, $"{run.JobId}~{run.Run}", ct));
         return StatementResult.Nothing;
     }
 }

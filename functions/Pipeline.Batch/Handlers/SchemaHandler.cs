@@ -37,6 +37,8 @@ internal sealed class SchemaTarget(PlannedStatement statement, SchemaCommand com
 
     public override bool IsQuick => command.Members.Count == 0;
 
+    protected override IReadOnlyList<string> Redefined => [.. command.Members.Concat(_statement.Cascaded ?? []).Select(one => one.Name)];
+
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
         await publisher.Commands.DropDependentsAsync(_statement, ct);

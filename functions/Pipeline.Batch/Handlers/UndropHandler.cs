@@ -51,6 +51,8 @@ internal sealed class UndropTarget(PlannedStatement statement, PlannedUndrop und
 {
     public override bool IsQuick => false;
 
+    protected override IReadOnlyList<string> Redefined => [undrop.Name];
+
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
         await publisher.Tables.RecycleBin.RestoreAsync(undrop.Dropped, undrop.Name, ct);

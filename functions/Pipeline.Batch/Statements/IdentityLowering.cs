@@ -28,8 +28,12 @@ internal static class IdentityLowering
     }
 
     /// <summary>A query that returns the grants.</summary>
-    public static async Task<string> ShowAsync(ShowGrants show, DataAccess access, CancellationToken ct) => QuerySpec.OfRows(
-        s_grantColumns.Select(name => new ColumnSchema(name, "VARCHAR")),
-        (await access.ShowAsync(show, ct)).Select(row =>
-            (string?[])[row.Type, row.Name, row.Grantee, row.Privilege, row.Grantor, string.Join(", ", row.Opens)]));
+    public static async Task<string> ShowAsync(ShowGrants show, DataAccess access, CancellationToken ct)
+    {
+        var rows = await access.ShowAsync(show, ct);
+        ReadWarnings.Add([.. rows.Select(row => row.Warning).OfType<string>()]);
+        return QuerySpec.OfRows(
+            s_grantColumns.Select(name => new ColumnSchema(name, "VARCHAR")),
+            rows.Select(row => (string?[])[row.Type, row.Name, row.Grantee, row.Privilege, row.Grantor, string.Join(", ", row.Opens)]));
+    }
 }

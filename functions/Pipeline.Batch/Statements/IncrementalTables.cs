@@ -51,8 +51,9 @@ internal static partial class IncrementalTables
         try
         {
             var all = DatasetCatalog.SnapshotOf(source);
-            var rows = position.From < 0 ? all : DatasetCatalog.SnapshotOf(
-                source, await AddedRows.SinceAsync(datasets.Store, datasets.Log, source, position.From, mayRepeat, ct));
+            var added = position.From < 0 ? [.. source.Files.Values]
+                : await AddedRows.SinceAsync(datasets.Store, datasets.Log, source, position.From, mayRepeat, ct);
+            var rows = await new VersionReader(datasets).OpenAddedAsync(source, position.From, added, ct);
             var read = new IncrementalRead(position, claims, all, rows);
             EnsureKeepsEarlierRows(spec, name, read);
             return new OpenTable(datasets, rows, name) { Incremental = read };

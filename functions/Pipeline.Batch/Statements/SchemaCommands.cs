@@ -59,7 +59,7 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
         {
             SchemaStatement.Create => datasets.Schemas.CreateAsync(statement.Schema, command.Owner, ct),
             SchemaStatement.Drop => datasets.Schemas.DeleteAsync(statement.Schema, ct),
-            _ => CommentAsync(statement, ct),
+            _ => datasets.Schemas.ChangeAsync(statement.Schema, schema => schema with { Comment = statement.Comment }, ct),
         });
     }
 
@@ -67,12 +67,6 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
     {
         var names = await datasets.Relations.ListNamesAsync(SchemaNames.IsTemporary(schema) ? $"{schema}." : "", ct);
         return await datasets.Relations.ListAsync(names.FindAll(name => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", schema)), ct);
-    }
-
-    private async Task CommentAsync(SchemaStatement statement, CancellationToken ct)
-    {
-        var stored = await datasets.Schemas.FindAsync(statement.Schema, ct) ?? new StoredSchema(statement.Schema);
-        await datasets.Schemas.WriteAsync(stored with { Comment = statement.Comment }, WriteCondition.None, ct);
     }
 
     // The schema's name as it is stored; null if there is nothing to do.

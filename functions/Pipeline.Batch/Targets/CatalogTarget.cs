@@ -13,10 +13,15 @@ internal class CatalogTarget(PlannedStatement statement) : JobTarget
 
     public override bool IsQuick => true;
 
+    /// <summary>The names that stand for something else afterwards.</summary>
+    protected virtual IReadOnlyList<string> Redefined => [];
+
     public sealed override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         await publisher.Checks.GuardAsync(plan, null, ct);
+        var review = await publisher.Datasets.Access.BeginReviewAsync(Redefined, ct);
         var result = await RunAsync(publisher, run, ct);
+        ReadWarnings.Add(await review.EndAsync(ct));
         await publisher.Timings.ApplyAsync(statement, run, ct);
         if (!TransactionScope.IsStaging) await publisher.Timings.CleanUpAsync(statement, ct);
         return result.ToSql();

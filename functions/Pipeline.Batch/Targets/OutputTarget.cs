@@ -126,6 +126,7 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
             Added = readsOutput && removed.Count > 0 ? [.. added.Select(AddedRows.AsRestatement)] : added,
             Removed = removed,
             Sources = plan.Sources,
+            EndsSources = whole && plan.Sources is not null,
             Columns = ParquetCarrier.WithStoredNames(plan.Written()),
             PartitionBy = partitionBy,
             IsWhole = whole,

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -17,6 +18,10 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
 
     /// <summary>The <see cref="ViewState.Run"/> of the refresh before; null if the view is new.</summary>
     public string? Previous { get; init; }
+
+    /// <summary>While it is planned, the view's owner for each dataset that they may read only through its plain views.</summary>
+    [JsonIgnore]
+    public IReadOnlyDictionary<string, string>? HiddenFromOwner { get; init; }
 
     /// <summary>The view's version that the plan is based on.</summary>
     public long? Version { get; init; }
@@ -57,6 +62,7 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
                 Columns = ParquetCarrier.WithStoredNames(plan.ResultColumns),
                 PartitionBy = output.PartitionBy,
                 IsWhole = true,
+                EndsSources = plan.Sources is not null,
             };
         }
 

@@ -37,6 +37,7 @@ internal sealed class ViewLowering(DatasetCatalog datasets, RefreshPlanner refre
             (query, var refresh) = stored is not null && statement.Action == ViewAction.CreateIfNotExists
                 ? (query.WithoutWork(), new PlannedRefresh(PlannedRefresh.None, "the view already exists"))
                 : await RefreshAsync(query, statement, view, stored, ct);
+            refresh = refresh with { HiddenFromOwner = await FindHiddenFromOwnerAsync(view, job.Tables, ct) };
             var notices = ViewChecks.Removals(name, stored, refresh.State);
             return query with { Statement = new PlannedStatement(statement.Operation) { Refresh = refresh, Notices = notices } };
         }
@@ -44,6 +45,19 @@ internal sealed class ViewLowering(DatasetCatalog datasets, RefreshPlanner refre
         {
             throw new SqlException(e.Kind, query.Explain(e), inner: e);
         }
+    }
+
+    private async Task<Dictionary<string, string>> FindHiddenFromOwnerAsync(
+        DeltaSnapshot? view, IReadOnlyList<OpenTable> open, CancellationToken ct)
+    {
+        var named = OutputSources.NamedViews(open).ToList();
+        if (view is null || named.Count == 0
+            || await datasets.Access.OwnerOfAsync(DataUse.Dataset(view.Dataset), TableRules.CreatorOf(view), ct) is not { } owner)
+            return [];
+        using var asOwner = AccessContext.Enter(_ => Task.FromResult<Identity?>(new Identity(owner)));
+        var all = open.Select(table => table.Dataset.Name).Distinct().ToList();
+        var hidden = all.Except(await datasets.Access.FilterAsync(all, DataUse.Dataset, ct)).ToDictionary(name => name, _ => owner);
+        return named.Exists(hidden.ContainsKey) ? [] : hidden;
     }
 
     private static LoweredQuery Stored(LoweredQuery job, DeltaSnapshot? view, ViewState? stored)

@@ -43,6 +43,9 @@ public sealed record DatasetView(
     /// <summary>In the response that completes an upload, what it has done; null elsewhere, and if it had no files left to add.</summary>
     public UploadSummary? Upload { get; init; }
 
+    /// <summary>After a restore, who has gained or lost access by it; null if nobody has.</summary>
+    public IReadOnlyList<string>? Notices { get; init; }
+
     /// <summary>After an upload without an id, which files in the folder did not join the table, and why; null if there are none.</summary>
     public string? LeftOut { get; init; }
 

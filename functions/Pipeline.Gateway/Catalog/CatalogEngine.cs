@@ -84,7 +84,7 @@ internal sealed class CatalogEngine(QueryApi api, SessionSettings settings, Name
         foreach (var (name, definition) in CatalogDefinitions.NeededBy(sql))
         {
             session.Execute(definition);
-            if (await _rows.ReadAsync(name, ct) is { } rows) Fill(session, name, rows);
+            if (await _rows.ReadAsync(name, sql, ct) is { } rows) Fill(session, name, rows);
         }
 
         session.Confine();

@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Gateway;
 
 /// <summary>Recognises the queries that the endpoint answers itself.</summary>
@@ -13,6 +15,23 @@ internal static class CatalogQueries
         if (sources.Exists(i => IsCatalogTable(sql, i))) return true;
         if (sources.Count == 0 && names.Exists(i => IsOfDriver(sql, i))) return true;
         return sources.TrueForAll(i => IsFunction(sql, i)) && names.Exists(i => IsCatalogFunction(sql, i));
+    }
+
+    /// <summary>Whether a function such as <c>has_table_privilege</c> may get another user than the session's.</summary>
+    public static bool AsksAboutOthers(string query, string user)
+    {
+        string[] own = ["current_user", SqlText.Literal(user), $"CAST({SqlText.Literal(user)} AS VARCHAR)"];
+        var tokens = new SqlTokens(query);
+        while (!tokens.AtEnd)
+        {
+            var name = tokens.NextText.Trim('"').ToLowerInvariant();
+            tokens.Skip();
+            if (!name.EndsWith("_privilege", StringComparison.Ordinal) || !tokens.At("(")) continue;
+            var arguments = tokens.List(() => tokens.Until("an argument", ",").Text);
+            if (arguments.Count > (name == "has_column_privilege" ? 3 : 2) && !own.Contains(arguments[0])) return true;
+        }
+
+        return false;
     }
 
     // The first token of each table or function in a FROM clause.

@@ -37,8 +37,8 @@ internal sealed class CatalogRows(QueryApi api, SessionSettings settings, NamedO
     public async Task<string?> CurrentSchemaAsync(CancellationToken ct) =>
         settings.SearchPath.Intersect((await SchemasAsync(ct)).Select(schema => schema.Name)).FirstOrDefault();
 
-    /// <summary>The rows of a definition; null if it is no base table.</summary>
-    public async Task<IEnumerable<object?[]>?> ReadAsync(string name, CancellationToken ct) => name switch
+    /// <summary>The rows of a definition that a query needs; null if it is no base table.</summary>
+    public async Task<IEnumerable<object?[]>?> ReadAsync(string name, string query, CancellationToken ct) => name switch
     {
         "_session" => [[settings.User, settings.Database, SessionFunctions.Version]],
         "_settings" => settings.Values.Select(setting => new object[] { setting.Key, setting.Value }),
@@ -53,6 +53,8 @@ internal sealed class CatalogRows(QueryApi api, SessionSettings settings, NamedO
         "_relations" => Relations(await TablesAsync(ct)),
         "_columns" => (await TablesAsync(ct)).SelectMany(Columns),
         "_constraints" => (await TablesAsync(ct)).SelectMany(Constraints),
+        "_privileges" => Privileges(
+            await api.ListPrivilegesAsync(CatalogQueries.AsksAboutOthers(query, settings.User), ct), await TablesAsync(ct)),
         _ => null,
     };
 
@@ -88,6 +90,25 @@ internal sealed class CatalogRows(QueryApi api, SessionSettings settings, NamedO
             OidOf(table.Name), table.Table, table.Kind, table.Bytes, table.Query, OidOfSchema(table.Schema), table.Schema, table.Comment,
             visible.Contains(table.Name), table.Keys.Count > 0, table.Checks.Count, .. Role(table.Owner),
         ]);
+    }
+
+    private IEnumerable<object?[]> Privileges(IReadOnlyList<UserPrivileges> users, IReadOnlyList<CatalogTable> tables)
+    {
+        foreach (var (user, ofTables, ofSchemas) in users)
+        {
+            var temporary = tables.Where(table => table.Schema == Temporary && user == settings.User);
+            List<(long Oid, Privilege Level)> levels =
+            [
+                (OidOfSchema("pg_catalog"), Privilege.Select),
+                .. ofSchemas.Select(schema => (OidOfSchema(schema.Key), Enum.Parse<Privilege>(schema.Value, ignoreCase: true))),
+                .. ofTables.Select(table => (OidOf(table.Key), Enum.Parse<Privilege>(table.Value, ignoreCase: true))),
+                .. temporary.Select(table => (OidOf(table.Name), Privilege.All)),
+            ];
+            foreach (var holder in Role(user).Select(value => $"{value}").Distinct())
+            {
+                foreach (var (oid, level) in levels) yield return [holder, oid, (int)level];
+            }
+        }
     }
 
     // The OID and name of an owner. What has none is the app's.

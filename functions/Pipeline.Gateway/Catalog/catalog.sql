@@ -13,6 +13,8 @@ CREATE TABLE _columns (_relation BIGINT, _number BIGINT, _column VARCHAR, _type 
   _default VARCHAR, _remark VARCHAR);
 -- A key is also shown as an index, with the same OID.
 CREATE TABLE _constraints (_id BIGINT, _relation BIGINT, _constraint VARCHAR, _letter VARCHAR, _numbers VARCHAR, _body VARCHAR);
+-- Each user is here by name and by OID.
+CREATE TABLE _privileges (_holder VARCHAR, _object BIGINT, _level BIGINT);
 
 -- Helpers.
 CREATE MACRO _quote(n) AS CASE WHEN regexp_matches(n, '^[a-z_][a-z0-9_]*$') THEN n ELSE '"' || replace(n, '"', '""') || '"' END;
@@ -89,19 +91,33 @@ CREATE MACRO pgf_regproc(x VARCHAR) AS (SELECT _function FROM _functions WHERE _
 -- CatalogRewriter casts an int2vector to this to print it.
 CREATE MACRO pgf_regvector(x) AS array_to_string(x, ' ');
 
--- Properties of objects. Every role that may query sees every table. A lookup in a map keeps the argument out of the subquery, where
--- DuckDB could not choose between the overloads above.
+-- Properties of objects. A lookup in a map keeps the argument out of the subquery, where DuckDB could not choose between the overloads
+-- above.
 CREATE MACRO pgf_regclassin(x) AS coalesce(TRY_CAST(x AS BIGINT), pgf_to_regclass(x::VARCHAR), _missing('unknown-table', 'table', x));
 CREATE MACRO pgf_pg_table_is_visible(id) AS (SELECT _is_visible FROM _classes WHERE _oid = id);
 CREATE MACRO pgf_pg_collation_is_visible(id) AS true;
 CREATE MACRO pgf_pg_type_is_visible(id) AS true;
 CREATE MACRO pgf_pg_function_is_visible(id) AS true;
-CREATE MACRO _of_own_user(who, answer) AS CASE WHEN typeof(who) <> 'VARCHAR' OR who::VARCHAR = pgf_current_user() THEN answer
-  ELSE error('The privileges of another user are not supported here. Write SHOW GRANTS TO that user.') END;
-CREATE MACRO pgf_has_table_privilege(a, b) AS b ILIKE '%select%', (a, b, c) AS _of_own_user(a, c ILIKE '%select%');
-CREATE MACRO pgf_has_any_column_privilege(a, b) AS b ILIKE '%select%', (a, b, c) AS _of_own_user(a, c ILIKE '%select%');
-CREATE MACRO pgf_has_column_privilege(a, b, c) AS c ILIKE '%select%', (a, b, c, d) AS _of_own_user(a, d ILIKE '%select%');
-CREATE MACRO pgf_has_schema_privilege(a, b) AS b ILIKE '%usage%', (a, b, c) AS c ILIKE '%usage%';
+-- Privileges are levels: 1 for SELECT, 2 for MODIFY and 3 for ALL. Of a list of PostgreSQL's, any one suffices.
+CREATE MACRO _level_needed(words) AS list_min(list_transform(string_split(lower(words), ','), lambda _word: CASE
+  WHEN trim(_word) LIKE '% with grant option' OR trim(_word) IN ('references', 'trigger', 'maintain') THEN 3
+  WHEN trim(_word) IN ('insert', 'update', 'delete', 'truncate', 'create') THEN 2 WHEN trim(_word) = 'select' THEN 1
+  WHEN trim(_word) = 'usage' THEN 0 ELSE _missing('unknown-object', 'privilege', _word) END));
+CREATE MACRO _level_held(who, id) AS if(list_contains((SELECT list(DISTINCT _holder) FROM _privileges), who::VARCHAR),
+  coalesce((SELECT _level FROM _privileges WHERE _holder = who::VARCHAR AND _object = id), 0), _missing('unknown-object', 'user', who));
+-- A table that the session may not read is not in its catalog, so only its own privilege on that is known.
+CREATE MACRO _table_level(who, t) AS CASE WHEN t IS NULL THEN NULL
+  WHEN TRY_CAST(t AS BIGINT) < 16384 OR regexp_matches(t::VARCHAR, '^"?(pg_catalog|information_schema)"?\.')
+    OR _system_class(t::VARCHAR) > 0 THEN 1
+  WHEN who::VARCHAR <> pgf_current_user() AND pgf_regclassin(t) IS NULL THEN NULL
+  ELSE _level_held(who, coalesce(TRY_CAST(t AS BIGINT), pgf_to_regclass(t::VARCHAR))) END;
+CREATE MACRO _schema_level(who, s) AS _level_held(who, coalesce(TRY_CAST(s AS BIGINT), pgf_to_regnamespace(s::VARCHAR)));
+CREATE MACRO pgf_has_table_privilege(a, b) AS _table_level(pgf_current_user(), a) >= _level_needed(b),
+  (a, b, c) AS _table_level(a, b) >= _level_needed(c);
+CREATE MACRO pgf_has_any_column_privilege(a, b) AS pgf_has_table_privilege(a, b), (a, b, c) AS pgf_has_table_privilege(a, b, c);
+CREATE MACRO pgf_has_column_privilege(a, b, c) AS pgf_has_table_privilege(a, c), (a, b, c, d) AS pgf_has_table_privilege(a, b, d);
+CREATE MACRO pgf_has_schema_privilege(a, b) AS _schema_level(pgf_current_user(), a) >= _level_needed(b),
+  (a, b, c) AS _schema_level(a, b) >= _level_needed(c);
 CREATE MACRO pgf_has_database_privilege(a, b) AS upper(b) = 'CONNECT', (a, b, c) AS upper(c) = 'CONNECT';
 CREATE MACRO pgf_pg_has_role(a, b) AS false, (a, b, c) AS false;
 CREATE MACRO pgf_pg_relation_is_publishable(id) AS false;

@@ -100,6 +100,17 @@ internal sealed class QueryApi : IDisposable
     public async Task<IReadOnlyList<CatalogSchema>> ListSchemasAsync(CancellationToken ct) =>
         KnowsSessions ? await ReadAsync<List<CatalogSchema>>(SendAsync("api/catalog/schemas", null, ct), ct) : [new("public", null)];
 
+    /// <summary>The privileges of the session's user, or of all.</summary>
+    public async Task<IReadOnlyList<UserPrivileges>> ListPrivilegesAsync(bool ofAll, CancellationToken ct)
+    {
+        using var response = await GuardAsync(_http.GetAsync(new Uri($"api/privileges?all={(ofAll ? 1 : 0)}", UriKind.Relative), ct));
+        if (response.StatusCode != HttpStatusCode.NotFound) return await ReadAsync<List<UserPrivileges>>(CheckAsync(response, ct), ct);
+        if (ofAll) throw TooOld("the privileges of other users");
+        Warnings.Enqueue("The app is too old to tell other privileges than SELECT. Upgrade it.");
+        var readable = (await ListTablesAsync(ct)).Where(table => table.Schema != Sql.SchemaNames.Temporary);
+        return [new(_settings.User, readable.ToDictionary(table => table.Name, _ => "SELECT"), new Dictionary<string, string>())];
+    }
+
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(AppSql sql, CancellationToken ct) =>
         (await ReadAsync<JobResult>(SendAsync("api/query?describe=1", BodyOf(sql), ct), ct)).Columns;
 
@@ -291,7 +302,11 @@ internal sealed class QueryApi : IDisposable
         {
             Content = body is null ? null : JsonContent.Create(body, options: StoredJson.Options),
         };
-        var response = await GuardAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct));
+        return await CheckAsync(await GuardAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct)), ct);
+    }
+
+    private async Task<HttpResponseMessage> CheckAsync(HttpResponseMessage response, CancellationToken ct)
+    {
         foreach (var warning in PipelineClient.WarningsOf(response)) Warnings.Enqueue(warning);
         if (response.IsSuccessStatusCode) return response;
         using (response) throw Translate((PipelineException)await PipelineFaults.Instance.ReadAsync(response, _client.Address, ct));

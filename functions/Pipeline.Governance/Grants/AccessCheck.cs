@@ -25,6 +25,12 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
     // The views whose owners' rights are being checked. A table may have been filled from a view that reads it.
     private ImmutableHashSet<string> Within { get; init; } = [];
 
+    /// <summary>The same for another user.</summary>
+    public AccessCheck For(Identity user) => new(rules, graph, user, refresh);
+
+    /// <summary>The same for another state of the app.</summary>
+    public AccessCheck In(AccessRules otherRules, AccessGraph otherGraph) => new(otherRules, otherGraph, signedIn, refresh);
+
     public bool IsClosed(AccessNode node) =>
         rules.On(node.Subject).IsClosed || rules.On(node.Schema?.Subject).IsClosed || (node.HasUnknownSources && rules.HasGrants);
 
@@ -37,11 +43,13 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         if (node.HasUnknownSources && rules.HasGrants) return Privilege.None;
         if (node.Schema is { } schema && Owns(schema)) return Privilege.All;
         var ofSchema = rules.On(node.Schema?.Subject);
-        var granted = ((Privilege[])[rules.On(node.Subject).GrantedTo(_user), ofSchema.GrantedTo(_user)]).Max();
+        var granted = new[] { rules.On(node.Subject), ofSchema }.Max(list => list.GrantedTo(_user, node.Succession));
         // A user who is locked out of a schema is also locked out of what they have created in it.
         if (Owns(node) && (!ofSchema.IsClosed || granted > Privilege.None)) return Privilege.All;
         return IsClosed(node) ? granted : Privilege.Modify;
     }
+
+    public bool MaySeeGrantsOn(AccessNode node) => PrivilegeOn(node) >= (node.IsPrivate ? Privilege.All : Privilege.Select);
 
     /// <summary>Why the user lacks a privilege; null if they have it.</summary>
     public async Task<string?> FindDenialAsync(string subject, Privilege privilege)
@@ -81,14 +89,12 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
     public async Task<bool> MaySeeSpecAsync(DataUse use) =>
         graph.OfSpec(use) is { IsPrivate: false } spec && (!rules.HasGrants || await FindClosedSourceAsync(spec) is null);
 
-    /// <summary>The closed source that would keep the user from an object which they may read now, if it had further sources.</summary>
-    public async Task<AccessNode?> FindLockoutAsync(AccessNode node, IEnumerable<SourceRef> added) =>
-        _user.IsOperator || await FindDenialAsync(node.Subject, Privilege.Select) is not null ? null
-            : await FindClosedSourceAsync(node with { Sources = [.. added] });
+    /// <summary>Some sources and all of theirs.</summary>
+    public Task<List<AccessNode>> AncestorsAsync(IEnumerable<SourceRef> sources) => WalkAsync(sources, node => node.Sources);
 
     /// <summary>The closed objects among some sources and all of theirs.</summary>
     public async Task<List<AccessNode>> ClosedAmongAsync(IEnumerable<SourceRef> sources) =>
-        [.. (await WalkAsync(sources, node => node.Sources)).Where(IsClosed).DistinctBy(node => node.Subject)];
+        [.. (await AncestorsAsync(sources)).Where(IsClosed).DistinctBy(node => node.Subject)];
 
     /// <summary>The message for a missing privilege.</summary>
     public string Lacks(Privilege privilege, AccessNode node)
@@ -105,10 +111,21 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         node.IsPlainView && !Owns(node) && rules.On(node.Subject).GrantedTo(_user) > Privilege.None;
 
     private IEnumerable<SourceRef> NeededSourcesOf(AccessNode node) =>
-        UsesOwnersRights(node) ? [] : node.Sources.Where(source => !_user.Is(source.ReadBy));
+        UsesOwnersRights(node) ? [] : node.Sources.Where(source => !_user.ActsAs(source.ReadBy))
+            .Select(source => _user.Is(source.UsedBy) ? VersionScope.Latest.Within(source) : source);
 
-    private bool Opens(AccessNode node, AccessNode source) =>
-        rules.On(node.Subject).Opens(source.Subject, _user) || rules.On(node.Schema?.Subject).Opens(source.Subject, _user);
+    private bool Opens(AccessNode node, AccessNode source) => rules.On(node.Subject).Grants.Concat(rules.On(node.Schema?.Subject).Grants)
+        .Where(grant => grant.AppliesTo(_user) && !grant.IsAfter(node.Succession))
+        .Any(grant => grant.Opens.Contains(source.Subject, StringComparer.OrdinalIgnoreCase) || OpensLater(grant, node, source));
+
+    private bool OpensLater(Grant grant, AccessNode node, AccessNode source)
+    {
+        if (grant.OpensSourcesOf is not { } grantors) return false;
+        // Anybody could define a view over a name before that has closed rows.
+        if (node.IsPlainView && OwnerOf(node) is { } owner && For(owner).PrivilegeOn(source) == Privilege.None) return false;
+        // The operator role would open all data. A creator is no longer known once the source is dropped.
+        return grantors.Any(grantor => For(new Identity(grantor)).PrivilegeOn(source with { Creator = null }) == Privilege.All);
+    }
 
     private async Task<AccessNode?> FindClosedSourceAsync(AccessNode root)
     {

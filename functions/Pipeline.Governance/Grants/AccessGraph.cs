@@ -13,17 +13,38 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
 {
     private readonly ConcurrentDictionary<string, AccessNode> _current = shared?.Current ?? new();
     private readonly ConcurrentDictionary<SourceRef, AccessNode> _resolved = shared?.Resolved ?? new();
-    private readonly RelationCatalog _relations = documents.Relations.ForStatement();
+
+    /// <summary>The catalog, which looks up each name once.</summary>
+    public RelationCatalog Relations { get; private init; } = documents.Relations.ForStatement();
 
     /// <summary>Whether other decisions may have read some of its nodes.</summary>
     public bool IsShared => shared is not null;
 
     /// <summary>Reads the logs of a node's ancestors concurrently, before they are walked.</summary>
     public Task PrefetchAsync(AccessNode node) =>
-        _relations.ResolveAsync([.. node.Ancestors.Where(name => !_current.ContainsKey(DataUse.Dataset(name)))], [], ct);
+        Relations.ResolveAsync([.. node.Ancestors.Where(name => !_current.ContainsKey(DataUse.Dataset(name)))], [], ct);
+
+    /// <summary>The graph under other rules, and with some nodes in place of the stored ones.</summary>
+    public AccessGraph With(AccessRules other, IEnumerable<AccessNode> nodes)
+    {
+        var graph = new AccessGraph(documents, other, ct) { Relations = Relations };
+        foreach (var node in nodes) graph._current[node.Subject] = node;
+        return graph;
+    }
+
+    /// <summary>The graph in which a version of a table is the latest.</summary>
+    public async Task<AccessGraph> AtAsync(DatasetSnapshot version, Succession? succession)
+    {
+        var latest = await GetAllVersionsAsync(DataUse.Dataset(version.Name));
+        if (succession is null && latest.Lineage == version.Metadata!.Configuration.GetValueOrDefault(TableLineage.Setting)) return this;
+        return With(rules, [await WithLineageAsync(latest, version.Metadata!) with { Succession = succession, IsPlainView = false }]);
+    }
 
     /// <summary>What has a name now.</summary>
-    public async Task<AccessNode> GetAsync(string subject) =>
+    public Task<AccessNode> GetAsync(string subject) => ResolveAsync(SourceRef.Current(subject));
+
+    /// <summary>The same with the sources of all its versions.</summary>
+    public async Task<AccessNode> GetAllVersionsAsync(string subject) =>
         _current.GetValueOrDefault(subject) ?? _current.GetOrAdd(subject, await ReadAsync(subject));
 
     /// <summary>What an edge leads to, which may have been renamed or deleted since.</summary>
@@ -44,19 +65,54 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
 
     private async Task<AccessNode> FollowAsync(SourceRef source)
     {
-        var current = await GetAsync(source.Subject);
-        if (source.Since == DateTimeOffset.MaxValue || (source.TableId is not null && source.TableId == current.TableId)) return current;
+        var current = await GetAllVersionsAsync(source.Subject);
+        if (source.Through is { } path && source.TableId == current.TableId && await IsUnchangedAsync(path, source.Subject))
+        {
+            var views = path.Names().Select(view => source.Versions.Within(SourceRef.Current(DataUse.Dataset(view))));
+            return new AccessNode($"views/{path.Hash}") { Sources = [.. views] };
+        }
+
+        if (source.Since == DateTimeOffset.MaxValue || (source.TableId is not null && source.TableId == current.TableId))
+            return Narrow(current, source);
         var tombstone = await documents.Tombstones.FindAsync(source.Subject, ct);
-        var named = source.TableId is null ? current : current with { Sources = [], IsPlainView = false };
+        var named = Narrow(source.TableId is null ? current : current with { Sources = [], IsPlainView = false }, source);
         if (tombstone is null || tombstone.At < source.Since) return named;
 
         foreach (var name in tombstone.RenamedTo.Where(_ => source.TableId is not null))
         {
-            if (await GetAsync(name) is var renamed && renamed.TableId == source.TableId) return renamed;
+            if (await GetAllVersionsAsync(name) is var renamed && renamed.TableId == source.TableId) return Narrow(renamed, source);
         }
 
+        var stored = tombstone.Sources.Select(edge => edge.IsVersioned ? VersionScope.Latest.Within(edge) : edge);
+        var deleted = source.Versions.Narrow(new AccessNode(source.Subject) { Sources = [.. stored] });
         var successors = tombstone.RenamedTo.Select(name => source with { Subject = name });
-        return named with { Sources = [.. named.Sources, .. tombstone.Sources, .. successors], IsPlainView = false };
+        return named with { Sources = [.. named.Sources, .. deleted.Sources, .. successors], IsPlainView = false };
+    }
+
+    // Its reader knows a table by the name that it had.
+    private static AccessNode Narrow(AccessNode node, SourceRef edge)
+    {
+        var narrowed = edge.Versions.Narrow(node with { Subject = edge.Subject }) with { Subject = node.Subject };
+        // The result of another's job may have a column that was dropped since.
+        var isOfJob = edge.Versions == VersionScope.All && edge.Since > DateTimeOffset.MinValue;
+        return isOfJob && node.HasFormerColumns ? narrowed with { Succession = node.Succession ?? new(edge.Since, true) } : narrowed;
+    }
+
+    private async Task<bool> IsUnchangedAsync(ViewPath path, string subject) => path == await ViewPath.FindAsync(
+        path.Names(), DataUse.Datasets([subject]).Single(),
+        async name => await SubjectOfAsync(name) is { } stored ? (await GetAllVersionsAsync(stored)).View : null);
+
+    // Null if the name fits several datasets.
+    private async Task<string?> SubjectOfAsync(string name)
+    {
+        try
+        {
+            return DataUse.Dataset(await Relations.Names.ResolveAsync(name, ct) ?? name);
+        }
+        catch (AmbiguousNameException)
+        {
+            return null;
+        }
     }
 
     private async Task<AccessNode> ReadAsync(string subject)
@@ -72,7 +128,8 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
                 [_, var name] when !ObjectName.IsSegment(name) => node with { IsMissing = true },
                 [DatasetFolders.Container, var name] => await DatasetAsync(node, name),
                 ["schemas", var name] => await SchemaAsync(name),
-                [("models" or "streams") and var container, var name] => OfUses(node, await documents.ListUsesAsync(container, name, ct)),
+                [("models" or "streams") and var container, var name] =>
+                    OfUses(node, await documents.ListUsesAsync(container, name, ct), readsAsOwner: container == "models"),
                 _ => node,
             };
         }
@@ -82,13 +139,13 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         }
     }
 
-    private static AccessNode OfUses(AccessNode node, List<DataUse?> uses) => node with
+    private static AccessNode OfUses(AccessNode node, List<DataUse?> uses, bool readsAsOwner = false) => node with
     {
         IsMissing = uses.Count == 0,
         HasUnknownSources = uses.Contains(null),
         Creator = IdentityOf(uses.FirstOrDefault()?.Owner),
-        Sources = [.. uses.OfType<DataUse>().SelectMany(use => use.Subjects.Concat(use.FormerSubjects)).Distinct()
-            .Select(subject => new SourceRef(subject))],
+        Sources = [.. uses.OfType<DataUse>().SelectMany(use => use.Subjects.Concat(use.FormerSubjects)
+            .Select(subject => new SourceRef(subject) { UsedBy = readsAsOwner ? use.Owner : null })).Distinct()],
     };
 
     private async Task<AccessNode> SchemaAsync(string name)
@@ -104,10 +161,11 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     {
         if (NameScope.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)) return node;
         if (RecycleBin.Contains(name)) return node with { IsPrivate = true, HasUnknownSources = true };
-        node = await _relations.FindAsync(name, ct) switch
+        node = await Relations.FindAsync(name, ct) switch
         {
             { Table: { } table } => await TableAsync(node, table),
             StoredDefinition { View: var view } => await ViewAsync(node, view),
+            MissingRelation => node with { IsMissing = true },
             _ => node,
         };
 
@@ -118,18 +176,30 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
 
     private async Task<AccessNode> TableAsync(AccessNode node, DeltaSnapshot table)
     {
-        var id = TableLineage.IdOf(table.Metadata);
-        var stored = TableLineage.Of(table.Metadata).Sources;
+        node = await WithLineageAsync(node, table.Metadata);
         // Earlier versions stored no lineage in their commits.
         var named = (ViewState.Of(table)?.Sources ?? []).Select(source => DataUse.Dataset(source.Dataset))
-            .Concat(rules.SourcesFromJobs?.GetValueOrDefault(id) ?? [])
-            .Except(stored.Where(source => source.Via is null).Select(source => source.Name));
+            .Except(node.Sources.Where(source => source.EndedAt is null).Select(source => source.Subject));
+        return node with
+        {
+            Creator = IdentityOf(TableRules.CreatorOf(table)),
+            HasFormerColumns = FormerColumns.Of(table).Count > 0,
+            Sources = [.. node.Sources, .. named.Select(subject => new SourceRef(subject))],
+        };
+    }
+
+    private async Task<AccessNode> WithLineageAsync(AccessNode node, DeltaMetadata table)
+    {
+        var id = TableLineage.IdOf(table);
+        var stored = TableLineage.Of(table).Sources;
+        var ofJobs = (rules.SourcesFromJobs?.GetValueOrDefault(id) ?? [])
+            .Except(stored.Where(source => source is { Via: null, EndedAt: null }).Select(source => source.Name));
         return node with
         {
             TableId = id,
-            Ancestors = [.. DataUse.Datasets(stored.Select(source => source.Name)).Distinct()],
-            Creator = IdentityOf(TableRules.CreatorOf(table)),
-            Sources = [.. await NearestAsync(stored), .. named.Select(subject => new SourceRef(subject))],
+            Lineage = table.Configuration.GetValueOrDefault(TableLineage.Setting),
+            Ancestors = [.. DataUse.Datasets(stored.Where(source => source.EndedAt is null).Select(source => source.Name)).Distinct()],
+            Sources = [.. await NearestAsync(stored), .. ofJobs.Select(subject => new SourceRef(subject))],
         };
     }
 
@@ -138,18 +208,11 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         var sources = new List<SourceRef>();
         foreach (var source in view.Tables.Values.Distinct())
         {
-            try
-            {
-                var stored = await _relations.Names.ResolveAsync(source, ct);
-                sources.Add(SourceRef.Current(DataUse.Dataset(stored ?? source)));
-            }
-            catch (AmbiguousNameException)
-            {
-                return node with { HasUnknownSources = true };
-            }
+            if (await SubjectOfAsync(source) is not { } subject) return node with { HasUnknownSources = true };
+            sources.Add(SourceRef.Current(subject));
         }
 
-        return node with { IsPlainView = true, Creator = view.Creator, Sources = sources };
+        return node with { IsPlainView = true, View = view, Creator = view.Creator, Sources = sources };
     }
 
     // The direct sources, and the sources of those that have left neither a table nor a tombstone.
@@ -160,12 +223,13 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         foreach (var source in byVia[null].Where(source => source.Id is not null && byVia.Contains(source.Id)))
         {
             var name = Securables.Of(source.Name)!.Name;
-            var table = ObjectName.IsSegment(name) ? (await _relations.FindAsync(name, ct)).Table : await documents.Log.FindAsync(name, ct);
+            var table = ObjectName.IsSegment(name) ? (await Relations.FindAsync(name, ct)).Table : await documents.Log.FindAsync(name, ct);
             var exists = table is not null && TableLineage.IdOf(table.Metadata) == source.Id;
             if (exists || await documents.Tombstones.FindAsync(source.Name, ct) is not null) traceable.Add(source.Id);
         }
 
-        return [.. sources.Where(source => !traceable.Contains(source.Via)).Select(SourceRef.Of).Distinct()];
+        var listed = VersionScope.ListedIn(sources);
+        return [.. sources.Where(source => !traceable.Contains(source.Via)).Select(source => SourceRef.Of(source, listed)).Distinct()];
     }
 
     // A job's spec, result, errors and log may quote all that it reads and writes.
@@ -180,8 +244,13 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
             Creator = owner,
             // Others cannot see the sources that its transaction has given its tables.
             IsPrivate = IsPrivate(use) || (rules.HasGrants && TransactionScope.IsJob(id)),
-            Sources = [.. use.Subjects.Where(subject => subject != DataUse.Result(id)).Select(subject => new SourceRef(
-                subject, Since: submission?.At ?? default, ReadBy: submission?.Hidden.Contains(subject) == true ? owner!.Name : null))],
+            Sources = [.. use.Subjects.Where(subject => subject != DataUse.Result(id)).Select(EdgeTo)],
+        };
+
+        SourceRef EdgeTo(string subject) => new(subject, Since: submission?.At ?? default)
+        {
+            ReadBy = submission?.Hidden.Contains(subject) == true ? owner!.Name : null,
+            UsedBy = owner?.Name,
         };
     }
 

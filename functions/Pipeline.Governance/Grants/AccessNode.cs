@@ -3,19 +3,6 @@ using Pipeline.Storage;
 
 namespace Pipeline.Governance;
 
-/// <summary>An edge of the lineage: something that data was read from.</summary>
-/// <param name="Subject">Its name when it was read.</param>
-/// <param name="TableId">The table that had the name; null if that is unknown.</param>
-/// <param name="Since">Without an id, all that has had the name since this time is meant.</param>
-/// <param name="ReadBy">The user who read it with the rights of a view's owner; null if no such rights were needed.</param>
-internal sealed record SourceRef(string Subject, string? TableId = null, DateTimeOffset Since = default, string? ReadBy = null)
-{
-    /// <summary>Only what has the name now.</summary>
-    public static SourceRef Current(string subject) => new(subject, Since: DateTimeOffset.MaxValue);
-
-    public static SourceRef Of(DataSource source) => new(source.Name, source.Id, ReadBy: source.ReadBy);
-}
-
 /// <summary>A node of the lineage, with all that decides who may read it.</summary>
 /// <param name="Subject">The name that its grants are on.</param>
 internal sealed record AccessNode(string Subject)
@@ -32,6 +19,18 @@ internal sealed record AccessNode(string Subject)
     public AccessNode? Schema { get; init; }
 
     public string? TableId { get; init; }
+
+    /// <summary>The stored lineage of a table, which <see cref="Sources"/> was read from.</summary>
+    public string? Lineage { get; init; }
+
+    /// <summary>The definition of a plain view.</summary>
+    public ViewDefinition? View { get; init; }
+
+    /// <summary>Whether earlier versions have columns that the latest one lacks.</summary>
+    public bool HasFormerColumns { get; init; }
+
+    /// <summary>If it stands for an earlier version, the end of that version.</summary>
+    public Succession? Succession { get; init; }
 
     public bool IsPlainView { get; init; }
 

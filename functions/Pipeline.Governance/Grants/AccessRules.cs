@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Governance;
 
@@ -13,6 +14,23 @@ internal sealed record Grant(string Grantee, Privilege Privilege, string? Granto
 {
     public const string Public = "public";
     public const string GroupPrefix = "group:";
+
+    /// <summary>When it was made, or last opened a source; null if an earlier release made it, for all versions.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>On a schema, the grantors all of whose sources it opens, also within later tables; null for none.</summary>
+    public IReadOnlyList<string>? OpensSourcesOf { get; init; }
+
+    /// <summary>Whether it was made when a version was no longer the latest.</summary>
+    public bool IsAfter(Succession? succession) => Since > succession?.At;
+
+    /// <summary>The grant after it is repeated.</summary>
+    public Grant With(Grant repeated) => repeated with
+    {
+        Opens = [.. Opens.Union(repeated.Opens)],
+        OpensSourcesOf = OpensSourcesOf is null ? repeated.OpensSourcesOf : [.. OpensSourcesOf.Union(repeated.OpensSourcesOf ?? [])],
+        Since = repeated.Opens.Except(Opens).Any() ? repeated.Since : Since,
+    };
 
     public bool IsTo(string principal) => NameScope.Same(Grantee, principal);
 
@@ -27,11 +45,10 @@ internal sealed record AccessList(Identity? Owner, bool IsClosed, IReadOnlyList<
 {
     public static AccessList Open { get; } = new(null, IsClosed: false, []);
 
-    public Privilege GrantedTo(Identity user) =>
-        Grants.Where(grant => grant.AppliesTo(user)).Select(grant => grant.Privilege).DefaultIfEmpty().Max();
-
-    public bool Opens(string source, Identity user) =>
-        Grants.Any(grant => grant.Opens.Contains(source, StringComparer.OrdinalIgnoreCase) && grant.AppliesTo(user));
+    /// <summary>A user's privilege. No grant covers a column that was dropped before it.</summary>
+    public Privilege GrantedTo(Identity user, Succession? version = null) => Grants
+        .Where(grant => grant.AppliesTo(user) && !(grant.IsAfter(version) && version!.HasDroppedColumns))
+        .Select(grant => grant.Privilege).DefaultIfEmpty().Max();
 }
 
 /// <summary>All grants and groups of an app, as one document. As in SQL, names have no case.</summary>
@@ -76,7 +93,8 @@ internal sealed record AccessRules
             Objects = Objects.ToImmutableDictionary(pair => pair.Key, pair => pair.Value with
             {
                 Owner = pair.Value.Owner?.Is(principal) == true ? new Identity(removed) : pair.Value.Owner,
-                Grants = [.. pair.Value.Grants.Where(grant => !grant.IsTo(principal))],
+                Grants = [.. pair.Value.Grants.Where(grant => !grant.IsTo(principal))
+                    .Select(grant => grant with { OpensSourcesOf = grant.OpensSourcesOf?.Where(IsOther).ToList() })],
             }),
             Groups = Groups.ToImmutableDictionary(pair => pair.Key, pair => Array.FindAll(pair.Value, IsOther)),
             Copies = Copies.ToImmutableDictionary(pair => pair.Key, pair => IsOther(pair.Value) ? pair.Value : removed),

@@ -8,41 +8,45 @@ namespace Pipeline.Governance;
 /// <param name="node">The object.</param>
 internal sealed class GrantChange(AccessCheck check, AccessNode node)
 {
-    private const int MaxNamed = 10;
-
     private readonly AccessList _before = check.Rules.On(node.Subject);
     private readonly string _name = Securables.Describe(node.Subject);
 
     /// <summary>What that user should know.</summary>
     public List<string> Notices { get; } = [];
 
+    private bool IsOnSchema => Securables.Of(node.Subject) is { Type: SecurableType.Schema };
+
     /// <summary>Adds privileges.</summary>
     /// <param name="privileges">The privileges.</param>
     /// <param name="grantees">Who gets them.</param>
     /// <param name="sources">What the object, or the tables of a schema, were derived from.</param>
+    /// <param name="now">The time.</param>
     public async Task<AccessList> GrantAsync(
-        IReadOnlyList<Privilege> privileges, IReadOnlyList<string> grantees, IEnumerable<SourceRef> sources)
+        IReadOnlyList<Privilege> privileges, IReadOnlyList<string> grantees, IEnumerable<SourceRef> sources, DateTimeOffset now)
     {
         var closed = await check.ClosedAmongAsync(node.IsPlainView ? [] : sources);
         closed.RemoveAll(source => source.Subject == node.Subject || source.Schema?.Subject == node.Subject);
         var byOwnership = closed.ToLookup(source => check.PrivilegeOn(source) == Privilege.All, source => source.Subject);
         var opened = byOwnership[true].ToList();
-        var added = grantees.SelectMany(grantee => privileges.Select(one => new Grant(grantee, one, check.User.Name, opened))).ToList();
+        var coversLater = IsOnSchema && check.PrivilegeOn(node) == Privilege.All;
+        var added = grantees.SelectMany(grantee => privileges.Select(one =>
+            new Grant(grantee, one, check.User.Name, opened) { Since = now, OpensSourcesOf = coversLater ? [check.User.Name] : null }))
+            .ToList();
 
         // The owner of a source consents to another's grant by repeating it.
         if (opened.Count == 0 || !added.TrueForAll(grant => _before.Grants.Any(known => KeyOf(known) == KeyOf(grant)))) EnsureManages();
         // Otherwise, ALL on a schema would lend its holder the rights of every view's owner.
         if (node.IsPlainView && await check.FindDenialAsync(node.Subject, Privilege.Select) is { } denial) throw Denied(denial);
 
-        if (opened.Count > 0) Notices.Add($"This also opens the data that {_name} has from {Names(opened)}.");
+        if (opened.Count > 0) Notices.Add($"This also opens the data that {_name} has from {Securables.Names(opened)}.");
         if (byOwnership.Contains(false))
         {
-            Notices.Add($"There is data from {Names([.. byOwnership[false]])} in {_name}. To read it, a grantee also needs SELECT there, "
-                + "unless an owner of that data repeats this GRANT.");
+            Notices.Add($"There is data from {Securables.Names([.. byOwnership[false]])} in {_name}. To read it, a grantee also "
+                + "needs SELECT there or on a view that it came through, unless an owner of that data repeats this GRANT.");
         }
 
-        var merged = _before.Grants.Concat(added).GroupBy(KeyOf)
-            .Select(same => same.Last() with { Opens = [.. same.SelectMany(grant => grant.Opens).Distinct()] });
+        if (coversLater) Notices.Add($"It covers later tables of {_name}, also with closed data that {check.User.Name} owns.");
+        var merged = _before.Grants.Concat(added).GroupBy(KeyOf).Select(same => same.Aggregate((known, next) => known.With(next)));
         return Close() with { Grants = [.. merged] };
     }
 
@@ -69,6 +73,8 @@ internal sealed class GrantChange(AccessCheck check, AccessNode node)
                 Notices.Add($"{grantee} still has {AccessStatement.WordOf(lowest)} on {_name}, {reason}.");
             else if (!removed.Exists(grant => grant.IsTo(grantee)))
                 Notices.Add($"{grantee} had no such grant on {_name}.");
+            if (IsOnSchema && TablesGrantedTo(grantee, lowest) is [_, ..] tables)
+                Notices.Add($"{grantee} keeps their own grants on {Securables.Names(tables)}.");
         }
 
         return after;
@@ -87,9 +93,6 @@ internal sealed class GrantChange(AccessCheck check, AccessNode node)
 
     private static DataPolicyException Denied(string message) => new(DataAccess.Rule, message);
 
-    private static string Names(List<string> subjects) => string.Join(", ", subjects.Take(MaxNamed).Select(Securables.Describe))
-        + (subjects.Count > MaxNamed ? $" and {subjects.Count - MaxNamed:N0} more" : "");
-
     private void EnsureManages()
     {
         if (check.PrivilegeOn(node) < Privilege.All) throw Denied(check.Lacks(Privilege.All, node));
@@ -102,6 +105,14 @@ internal sealed class GrantChange(AccessCheck check, AccessNode node)
         if (!check.IsClosed(node))
             Notices.Insert(0, $"From now on, only its owner {owner.Name}, its grantees and operators may use {_name}.");
         return _before with { Owner = owner, IsClosed = true };
+    }
+
+    private List<string> TablesGrantedTo(string grantee, Privilege privilege)
+    {
+        var user = check.Rules.WithGroups(new Identity(grantee));
+        var granted = DataUse.Datasets(check.Rules.Objects.Where(pair => pair.Value.GrantedTo(user) >= privilege).Select(pair => pair.Key));
+        return [.. granted.Where(name => NameScope.Same(DataUse.Schema(SchemaNames.PrefixOf(name) ?? SchemaNames.Public), node.Subject))
+            .Order(StringComparer.Ordinal).Select(DataUse.Dataset)];
     }
 
     private string? RemainingRightOf(string grantee, Privilege privilege, AccessList after)

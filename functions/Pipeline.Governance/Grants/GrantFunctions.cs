@@ -46,6 +46,27 @@ public sealed partial class GrantFunctions(DatasetCatalog datasets, IServiceProv
         return Responses.Ok(await datasets.Access.ShowAsync(new ShowGrants(on, request.Query["to"]), cancellationToken));
     }
 
+    /// <summary>Lists what the caller can do with each table and schema, by role, grants, ownership and lineage.</summary>
+    [Function("ListPrivileges")]
+    [RequiresRole(Role.Reader)]
+    [Query("all", "1: also for the app's other users and for public, on the objects on which the caller has a privilege.", 0, 1, 0)]
+    [Answers(200, typeof(IReadOnlyList<UserPrivileges>))]
+    public async Task<IActionResult> ListPrivilegesAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/privileges")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var check = await services.GetRequiredService<GrantedAccess>().CheckOfUserAsync(cancellationToken);
+        List<(Identity User, Role? Role)> users = [(check.User, Caller.Current?.Role ?? Role.Operator)];
+        if (Responses.Number(request.Query, "all", 0, 1) == 1)
+        {
+            users.AddRange(await services.GetRequiredService<Principals>().ListAsync(cancellationToken));
+            users.Add((new Identity(Grant.Public), Role.Submitter));
+        }
+
+        var distinct = users.DistinctBy(one => IdentityFunctions.NameOf(one.User));
+        return Responses.Ok(await new EffectivePrivileges(check).ListAsync(distinct, datasets.Schemas, cancellationToken));
+    }
+
     /// <summary>Grants or revokes a privilege, or sets an owner. The caller needs ALL on the object.</summary>
     [Function("ChangeGrants")]
     [RequiresRole(Role.Submitter)]

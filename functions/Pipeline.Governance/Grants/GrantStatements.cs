@@ -37,7 +37,8 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
         var change = new GrantChange(check, node);
         var after = statement.Operation switch
         {
-            AccessStatement.Grant => await change.GrantAsync(statement.Privileges, names, await SourcesOfAsync(node, ct)),
+            AccessStatement.Grant =>
+                await change.GrantAsync(statement.Privileges, names, await SourcesOfAsync(node, ct), datasets.Time.GetUtcNow()),
             AccessStatement.Revoke => change.Revoke(statement.Privileges, names),
             _ => change.SetOwner(names[0]),
         };
@@ -46,11 +47,29 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
 
     public async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct)
     {
-        if (show.To is null) return show.On is { } only ? RowsOn(await FindAsync(only, ct)) : await AllRowsAsync([]);
-        var user = check.Rules.WithGroups(new Identity(await principals.ResolveAsync(show.To, check.Rules, ct)));
+        var user = show.To is null ? null : check.Rules.WithGroups(new Identity(await principals.ResolveAsync(show.To, check.Rules, ct)));
+        var only = show.On is null ? null : await FindAsync(show.On, ct);
         // The rules do not name the owner of what has had no grant.
-        var rows = show.On is { } on ? RowsOn(await FindAsync(on, ct)) : await AllRowsAsync(await documents.ListCreatedByAsync(user, ct));
-        return rows.FindAll(row => new Grant(row.Grantee, Privilege.None, null, []).AppliesTo(user));
+        var created = user is null || only is not null ? [] : await documents.ListCreatedByAsync(user, ct);
+        var shown = new List<GrantView>();
+        foreach (var row in only is null ? await AllRowsAsync(created) : RowsOn(only))
+        {
+            if (user is not null && row.Grantee != Grant.Public && !user.ActsAs(row.Grantee)) continue;
+            var subject = only?.Subject ?? Securables.SubjectOf(new(Enum.Parse<SecurableType>(row.Type, ignoreCase: true), row.Name));
+            shown.Add(row with { Warning = await FindObstacleAsync(subject, user?.Name ?? row.Grantee, ct) });
+        }
+
+        return shown;
+    }
+
+    private async Task<string?> FindObstacleAsync(string subject, string grantee, CancellationToken ct)
+    {
+        var name = Securables.Describe(subject);
+        var node = await check.Graph.GetAsync(subject);
+        if (node.IsMissing) return $"There is no {name} now. Its grants apply to the next one of that name.";
+        var stored = check.OwnerOf(node) is { } owner && owner.Is(grantee) ? owner : new Identity(grantee);
+        var user = check.User.Is(grantee) ? check.User : await principals.RefreshAsync(stored, ct);
+        return await check.For(user).FindDenialAsync(subject, Privilege.Select) is { } why ? $"{grantee} cannot use {name}. {why}" : null;
     }
 
     private static GrantView Row(AccessNode node, string grantee, string privilege)
@@ -61,7 +80,7 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
 
     private List<GrantView> RowsOn(AccessNode node)
     {
-        if (!IsVisible(node)) throw new DataPolicyException(DataAccess.Rule, check.Lacks(Privilege.Select, node));
+        if (!check.MaySeeGrantsOn(node)) throw new DataPolicyException(DataAccess.Rule, check.Lacks(Privilege.Select, node));
         List<GrantView> rows = [.. OwnRowsOf(node), .. node.Schema is { } schema ? OwnRowsOf(schema) : []];
         if (!check.IsClosed(node) && !node.IsPrivate) rows.Add(Row(node, Grant.Public, AccessStatement.WordOf(Privilege.Modify)));
         return rows;
@@ -74,13 +93,11 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
             .Except(check.Rules.Copies.Keys);
         foreach (var subject in check.Rules.Objects.Keys.Union(lasting, StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal))
         {
-            if (await check.Graph.GetAsync(subject) is var node && IsVisible(node)) rows.AddRange(OwnRowsOf(node));
+            if (await check.Graph.GetAsync(subject) is var node && check.MaySeeGrantsOn(node)) rows.AddRange(OwnRowsOf(node));
         }
 
         return rows;
     }
-
-    private bool IsVisible(AccessNode node) => check.PrivilegeOn(node) >= (node.IsPrivate ? Privilege.All : Privilege.Select);
 
     private IEnumerable<GrantView> OwnRowsOf(AccessNode node)
     {
@@ -88,7 +105,8 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
         foreach (var grant in check.Rules.On(node.Subject).Grants)
         {
             var row = Row(node, grant.Grantee, AccessStatement.WordOf(grant.Privilege));
-            yield return row with { Grantor = grant.Grantor, Opens = grant.Opens };
+            var later = (grant.OpensSourcesOf ?? []).Select(GrantView.DataOf);
+            yield return row with { Grantor = grant.Grantor, Opens = [.. grant.Opens, .. later] };
         }
     }
 

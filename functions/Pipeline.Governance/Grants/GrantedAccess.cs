@@ -17,7 +17,6 @@ internal sealed class GrantedAccess(
 {
     private const int ParallelChecks = 16;
     private const int MaxApplied = 500;
-    private const int MaxNamed = 30;
 
     private static readonly Identity s_app = new("the app", IsOperator: true);
 
@@ -61,7 +60,8 @@ internal sealed class GrantedAccess(
     public override async Task EnsureAsync(string subject, Privilege privilege, CancellationToken ct) => Enforce(await DecideAsync(
         async check =>
         {
-            if (subject.Split('/', 2) is not [JobFiles.Container, var id]) return await check.FindDenialAsync(subject, privilege);
+            if (subject.Split('/', 2) is not [JobFiles.Container, var id])
+                return await RememberAsync(check, [subject], await check.FindDenialAsync(subject, privilege));
             var job = await check.Graph.GetAsync(subject);
             if (job.IsMissing && check.Rules.HasGrants) throw new NotFoundException("job", id, "/api/jobs");
             return await check.FindDenialAsync(subject, Privilege.Select)
@@ -77,7 +77,8 @@ internal sealed class GrantedAccess(
             if (use.Versions is { } versions) _versions.AddOrUpdate(context, versions);
         }
 
-        return use.IsAdmitted ? null : await DecideAsync(check => check.FindDenialAsync(use), ct);
+        return use.IsAdmitted ? null
+            : await DecideAsync(async check => await RememberAsync(check, use.Inputs, await check.FindDenialAsync(use)), ct);
     }
 
     // A query has chosen its versions by now, so this also sees a closed source that a table has gained since the admission.
@@ -85,21 +86,24 @@ internal sealed class GrantedAccess(
     {
         var jobId = DataFlow.Current?.JobId;
         if (AccessContext.Current is not { IsOperator: false } context || context.Checked.ContainsKey((jobId, subject, privilege))) return;
-        var key = Securables.KeyOf(subject);
-        Enforce(await DecideAsync(async check =>
-        {
-            var denial = await check.FindDenialAsync(key, privilege);
-            if (denial is null || privilege != Privilege.Select) return denial;
-            var ofJob = jobId is null ? null : (await documents.FindJobAsync(jobId, ct))?.Use;
-            foreach (var use in context.Admitted.Append(ofJob).OfType<DataUse>())
-            {
-                var isBehindView = use.ViewSources.Any(source => NameScope.Same(Securables.KeyOf(source), key));
-                if (isBehindView && await check.FindDenialAsync(use with { Outputs = [] }) is null) return null;
-            }
-
-            return denial;
-        }, ct));
+        Enforce(await DecideAsync(check => FindFileDenialAsync(check, Securables.KeyOf(subject), privilege, ct), ct));
         context.Checked[(jobId, subject, privilege)] = true;
+    }
+
+    // By the time that its files are checked, a version may have been replaced by one with other sources.
+    public override async Task EnsureVersionAsync(DatasetSnapshot version, Succession? succession, CancellationToken ct)
+    {
+        if (AccessContext.Current is not { IsOperator: false } context || version.Metadata is null || ConnectedName.Is(version.Name))
+            return;
+        var subject = DataUse.Dataset(version.Name);
+        var lineage = version.Metadata.Configuration.GetValueOrDefault(TableLineage.Setting);
+        if (succession is null && (lineage is null || context.CheckedLineages.ContainsKey((DataFlow.Current?.JobId, subject, lineage))))
+            return;
+        var denial = await DecideAsync(async check =>
+            await FindFileDenialAsync(
+                check.In(check.Rules, await check.Graph.AtAsync(version, succession)), subject, Privilege.Select, ct), ct);
+        Enforce(denial is null || succession is null ? denial : $"Version {version.Version} of '{version.Name}' has its own sources, "
+            + $"and a grant does not open the columns and the closed data that a table had lost before. {denial}");
     }
 
     public override async Task EnsureMayAlterAsync(string subject, CancellationToken ct) => Enforce(await DecideAsync(async check =>
@@ -141,33 +145,27 @@ internal sealed class GrantedAccess(
         return check.Rules.HasGrants && check.IsClosed(await check.Graph.GetAsync(subject));
     }
 
-    public override async Task<string?> FindLockoutAsync(string subject, IReadOnlyList<DataSource> added, CancellationToken ct)
+    public override async Task<AccessReview> BeginReviewAsync(IReadOnlyList<string> names, CancellationToken ct)
     {
-        var app = CheckFor(s_app, await grants.GetAsync(ct), ct);
-        var sources = added.Select(SourceRef.Of).ToList();
-        if (!app.Rules.HasGrants || (await app.ClosedAmongAsync(sources)).Count == 0) return null;
-        var node = await app.Graph.GetAsync(subject);
-        // Those who are no users of the app are known only by their grants, or as the public.
-        var others = new[] { node.Subject, node.Schema?.Subject }.SelectMany(one => app.Rules.On(one).Grants).Select(grant => grant.Grantee)
-            .Append(Grant.Public).Select(name => new Identity(name));
-        var lockouts = new List<(string User, string Source)>();
-        foreach (var user in (await principals.Value.ListAsync(ct)).UnionBy(others, user => user.Name, StringComparer.OrdinalIgnoreCase))
-        {
-            var check = new AccessCheck(app.Rules, app.Graph, user, owner => principals.Value.RefreshAsync(owner, ct));
-            if (await check.FindLockoutAsync(node, sources) is { } closed) lockouts.Add((user.Name, Securables.Describe(closed.Subject)));
-        }
+        var subjects = names.Where(name => !SchemaNames.IsTemporary(name)).Select(DataUse.Dataset).ToList();
+        // What is staged is reviewed by its COMMIT.
+        if (subjects.Count == 0 || TransactionScope.IsStaging || await ReadAsync(ct) is not { Rules.HasGrants: true } before)
+            return AccessReview.None;
+        var nodes = await Concurrent.SelectAsync(subjects, NodeAsync, ct);
+        return new DatasetReview(before.Rules, nodes, ReadAsync, principals.Value, documents.Store);
 
-        if (lockouts.Count == 0) return null;
-        var users = string.Join(", ", lockouts.Take(MaxNamed).Select(one => one.User));
-        var more = lockouts.Count > MaxNamed ? $" and {lockouts.Count - MaxNamed:N0} more" : "";
-        return $"{Securables.Describe(subject)} now has data from {string.Join(", ", lockouts.Select(one => one.Source).Distinct())}, "
-            + $"so these can no longer use it or what is derived from it: {users}{more}. "
-            + "A GRANT on it by an owner of that data opens it again.";
+        async Task<AccessCheck> ReadAsync(CancellationToken token) => CheckFor(s_app, await grants.GetAsync(token), token);
+
+        // The files of a new table are in its folder before its first commit.
+        async Task<AccessNode> NodeAsync(string subject) => await before.Graph.GetAllVersionsAsync(subject) with
+        {
+            IsMissing = await before.Graph.Relations.ListAsync([Securables.Of(subject)!.Name], ct) is [],
+        };
     }
 
     public override async Task BeforeDeleteAsync(string subject, CancellationToken ct)
     {
-        var node = await new AccessGraph(documents, await grants.GetAsync(ct), ct).GetAsync(subject);
+        var node = await new AccessGraph(documents, await grants.GetAsync(ct), ct).GetAllVersionsAsync(subject);
         // What was derived from a view names the view's sources itself.
         if (node is { IsPlainView: false, Sources.Count: > 0 }) await documents.Tombstones.AddAsync(subject, node.Sources, [], ct);
     }
@@ -210,9 +208,11 @@ internal sealed class GrantedAccess(
         await grants.ChangeAsync(async rules =>
         {
             if (rules.Applied.Contains(id)) return rules;
+            var before = rules;
             (rules, notices) = await (await StatementsAsync(rules, ct)).ApplyAsync(statement, ct);
             if (!rules.HasGrants && statement.Operation != AccessStatement.SetOwner)
                 rules = rules with { SourcesFromJobs = await GrantStatements.ReadSourcesFromJobsAsync(documents, lineage.Value, ct) };
+            notices = [.. notices, .. await ReviewAsync(before, rules, ct)];
             return rules with { Applied = [.. rules.Applied.Append(id).TakeLast(MaxApplied)] };
         }, ct);
         return notices;
@@ -221,15 +221,54 @@ internal sealed class GrantedAccess(
     public override async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct) =>
         await (await StatementsAsync(await grants.ReadAsync(ct), ct)).ShowAsync(show, ct);
 
+    /// <summary>What the current user may do, by the rules as they are now.</summary>
+    public async Task<AccessCheck> CheckOfUserAsync(CancellationToken ct) =>
+        CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, await grants.ReadAsync(ct), ct);
+
     private static string? DenialOfOthers(AccessCheck check, string what, string? owner)
     {
         if (!check.Rules.HasGrants || check.User.Is(owner)) return null;
         return owner is null ? $"Only an operator may change {what}." : $"Only its owner {owner} or an operator may change {what}.";
     }
 
+    // The versions that a decision has allowed need no second one when they are opened. Returns the denial.
+    private static async Task<string?> RememberAsync(AccessCheck check, IEnumerable<string> subjects, string? denial)
+    {
+        foreach (var subject in denial is null ? subjects : [])
+        {
+            var lineage = (await check.Graph.GetAsync(subject)).Lineage;
+            AccessContext.Current?.CheckedLineages[(DataFlow.Current?.JobId, subject, lineage)] = true;
+        }
+
+        return denial;
+    }
+
     private static void Enforce(string? denial)
     {
         if (denial is not null) throw new DataPolicyException(Rule, denial);
+    }
+
+    private async Task<string?> FindFileDenialAsync(AccessCheck check, string subject, Privilege privilege, CancellationToken ct)
+    {
+        var denial = await check.FindDenialAsync(subject, privilege);
+        if (denial is null || privilege != Privilege.Select) return denial;
+        var ofJob = DataFlow.Current?.JobId is { } jobId ? (await documents.FindJobAsync(jobId, ct))?.Use : null;
+        foreach (var use in (AccessContext.Current?.Admitted ?? []).Append(ofJob).OfType<DataUse>())
+        {
+            var isBehindView = use.ViewSources.Any(source => NameScope.Same(Securables.KeyOf(source), subject));
+            if (isBehindView && await check.FindDenialAsync(use with { Outputs = [] }) is null) return null;
+        }
+
+        return denial;
+    }
+
+    private async Task<IEnumerable<string>> ReviewAsync(AccessRules before, AccessRules after, CancellationToken ct)
+    {
+        if (!after.HasGrants) return [];
+        var now = CheckFor(s_app, after, ct);
+        var changes = await AudienceChanges.BetweenAsync(now.In(before, now.Graph.With(before, [])), now, principals.Value, ct);
+        await changes.AddDependentsAsync(after.Objects.Keys.Where(subject => after.On(subject) != before.On(subject)), documents.Store, ct);
+        return changes.Notices();
     }
 
     // Nothing is denied because of the cache: another instance may just have granted it.

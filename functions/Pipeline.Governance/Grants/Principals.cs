@@ -39,9 +39,23 @@ internal sealed class Principals(UserStore users)
             await users.FindByNameAsync(name, TimeSpan.Zero, ct) is { } user ? UserStore.Prefix + user.Name : null;
     }
 
-    /// <summary>The app's users. Accounts of Microsoft Entra and host keys cannot be listed.</summary>
-    public async Task<IEnumerable<Identity>> ListAsync(CancellationToken ct) => (await users.ReadAsync(ct)).Users
-        .Select(user => new Identity(UserStore.Prefix + user.Name, AccessSettings.RoleOf(user.Role) == Role.Operator));
+    /// <summary>The app's users with their roles. Accounts of Microsoft Entra and host keys cannot be listed.</summary>
+    public async Task<List<(Identity User, Role? Role)>> ListAsync(CancellationToken ct) =>
+    [
+        .. from user in (await users.ReadAsync(ct)).Users
+           let role = AccessSettings.RoleOf(user.Role)
+           select (new Identity(UserStore.Prefix + user.Name, role == Role.Operator), role),
+    ];
+
+    /// <summary>All whom grants restrict: those users, the others that some rules name, and <c>public</c> for the rest.</summary>
+    public async Task<List<Identity>> ListRestrictedAsync(IEnumerable<AccessRules> rules, CancellationToken ct)
+    {
+        var lists = rules.SelectMany(one => one.Objects.Values).ToList();
+        var grantees = lists.SelectMany(list => list.Grants).Select(grant => new Identity(grant.Grantee));
+        var all = (await ListAsync(ct)).Select(one => one.User).Concat(lists.Select(list => list.Owner).OfType<Identity>())
+            .Concat(grantees).Append(new Identity(Grant.Public)).DistinctBy(user => user.Name, StringComparer.OrdinalIgnoreCase);
+        return [.. all.Where(user => !user.IsOperator && !user.Name.StartsWith("removed:", StringComparison.Ordinal))];
+    }
 
     /// <summary>A stored identity with its current role. Only the app's own users can be looked up.</summary>
     public async Task<Identity> RefreshAsync(Identity stored, CancellationToken ct)

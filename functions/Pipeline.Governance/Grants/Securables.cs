@@ -7,6 +7,8 @@ namespace Pipeline.Governance;
 /// <summary>Converts between objects and their names in a <see cref="DataUse"/>, such as <c>datasets/hr.staff</c>.</summary>
 internal static class Securables
 {
+    private const int MaxNamed = 30;
+
     public static string SubjectOf(Securable securable) => securable.Type switch
     {
         SecurableType.Schema => DataUse.Schema(securable.Name),
@@ -35,4 +37,11 @@ internal static class Securables
         [JobFiles.Container or JobFiles.Results, var id] => $"job '{id}'",
         var parts => $"{parts[0].TrimEnd('s')} '{parts[^1]}'",
     };
+
+    /// <summary>Some subjects, for a message.</summary>
+    public static string Names(List<string> subjects) => Join(subjects.ConvertAll(Describe));
+
+    /// <summary>The first of some names, and the number of the others.</summary>
+    public static string Join(List<string> names) =>
+        string.Join(", ", names.Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed:N0} more" : "");
 }

@@ -22,7 +22,7 @@ internal sealed class Tombstones(IObjectStore store, TimeProvider time)
             var found = await ReadAsync(subject, ct);
             // Tables that had one name share an entry, so that a table which is rebuilt every hour does not grow its tombstone.
             var merged = sources.Union(found?.Value.Sources ?? []).GroupBy(source => (source.Subject, source.ReadBy))
-                .Select(same => same.Count() == 1 ? same.First() : new SourceRef(same.Key.Subject, ReadBy: same.Key.ReadBy));
+                .Select(SourceRef.Merge);
             var tombstone = new Tombstone(time.GetUtcNow(), [.. merged], [.. renamedTo.Union(found?.Value.RenamedTo ?? [])]);
             try
             {

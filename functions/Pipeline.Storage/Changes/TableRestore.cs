@@ -7,14 +7,18 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
     /// <exception cref="StorageException">There is no such version, or its files are no longer retained.</exception>
     public async Task<DeltaSnapshot?> RestoreAsync(DatasetVersion version, CancellationToken ct)
     {
-        var number = (await catalog.FindAsync(version, ct)).Version;
+        var wanted = await catalog.FindAsync(version, ct);
+        // An owner who may not read the latest version may still replace it. None of its rows is read.
+        AccessContext.Current?.Allow(DataUse.Dataset(version.Name));
+        List<DataSource> sources = [.. TableLineage.Of(wanted.Metadata).Sources.Where(source => source.EndedAt is null)];
         return await tables.CommitAsync(version.Name, async latest => latest is null
             ? throw new DatasetNotFoundException($"There is no dataset '{version.Name}'.")
-            : await ChangeAsync(latest, await catalog.Log.ReadAsync(latest, new DatasetVersion(version.Name, number), ct), ct),
+            : await ChangeAsync(
+                latest, await catalog.Log.ReadAsync(latest, new DatasetVersion(version.Name, wanted.Version), ct), sources, ct),
             ct, replacesAll: true);
     }
 
-    private async Task<TableChange?> ChangeAsync(DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
+    private async Task<TableChange?> ChangeAsync(DeltaSnapshot latest, DeltaSnapshot past, List<DataSource> sources, CancellationToken ct)
     {
         var added = past.Files.Values.Where(file => !latest.Files.ContainsKey(file.Key)).ToList();
         var stored = await Concurrent.SelectAsync(
@@ -30,6 +34,8 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
         var change = new TableChange("RESTORE")
         {
             Added = added,
+            Sources = sources,
+            EndsSources = true,
             Removed = [.. latest.Files.Values.Where(file => !past.Files.ContainsKey(file.Key))],
             Columns = isSameSchema ? null : DatasetCatalog.SnapshotOf(past, []).Table("t").Columns,
             PartitionBy = past.Metadata.PartitionColumns,
@@ -41,6 +47,7 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
                 .Select(txn => txn with { Version = ReadPosition.Stored(past, txn.AppId) })
                 .Where(txn => txn.Version != ReadPosition.Stored(latest, txn.AppId))],
         };
-        return isSameSchema && change is { Added: [], Removed: [], Transactions: [] } ? null : change;
+        var hasSameSources = TableLineage.Of(latest.Metadata).Sources.Where(source => source.EndedAt is null).SequenceEqual(sources);
+        return isSameSchema && hasSameSources && change is { Added: [], Removed: [], Transactions: [] } ? null : change;
     }
 }

@@ -118,15 +118,17 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         var relation = await ResolveMountedAsync(name, ct);
         if (dataset.IsPast && relation is not MissingRelation)
         {
-            return SnapshotOf(relation.Table is { } latest
-                ? await listing.Log.ReadAsync(latest, dataset, ct)
+            return relation.Table is { } latest
+                ? await new VersionReader(this).OpenAsync(latest, dataset, ct)
                 : throw new StorageException(
                     $"Dataset '{name}' has no versions yet: it is a plain folder. "
-                    + "It becomes a table when its upload is complete, or when a job or a stream writes to it."));
+                    + "It becomes a table when its upload is complete, or when a job or a stream writes to it.");
         }
 
         var others = new List<string>();
-        return await TryFindAsync(relation, others, ct) ?? throw await NotFoundAsync(relation, others, ct);
+        var found = await TryFindAsync(relation, others, ct) ?? throw await NotFoundAsync(relation, others, ct);
+        await Access.EnsureVersionAsync(found, null, ct);
+        return found;
     }
 
     /// <summary>The databases; null without a connector.</summary>

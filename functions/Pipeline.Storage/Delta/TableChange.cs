@@ -83,6 +83,9 @@ internal sealed record TableChange(string Operation)
     /// <summary>What a job has computed the rows from; null for other writers.</summary>
     public IReadOnlyList<DataSource>? Sources { get; init; }
 
+    /// <summary>Whether <see cref="Sources"/> are those of all rows afterwards, so that the grants on others no longer apply.</summary>
+    public bool EndsSources { get; init; }
+
     /// <summary>For a table's first commit, the user who owns it; null for none. The committer sets it.</summary>
     public string? Creator { get; init; }
 

@@ -321,7 +321,7 @@ public sealed class TableCommitter(
 
         if (before is null) change = change with { Creator = await CreatorOfAsync(change, ct) };
         change = change with { Lineage = await new LineageRecorder(catalog).AfterAsync(dataset, before, change, ct) };
-        var lockout = await new LineageRecorder(catalog).FindLockoutAsync(before, change.Lineage, ct);
+        var review = await catalog.Access.BeginReviewAsync(change.Lineage is null ? [] : [dataset], ct);
         // To make up the change may have taken longer than a deletion waits for.
         if (before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true && !await listing.Log.HasAsync(before, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -329,7 +329,7 @@ public sealed class TableCommitter(
         if (change.Repairs && actions.Count == 0) return before;
         if (change.Audit is { } audit) await audit(Preview(dataset, before, actions));
         if (await WriteAsync(relations, dataset, before, change, actions, ct) is not { } after) return null;
-        if (lockout is not null) ReadWarnings.Add([lockout]);
+        ReadWarnings.Add(await review.EndAsync(ct));
         try
         {
             await listing.Upkeep.CheckpointAsync(after, ct);

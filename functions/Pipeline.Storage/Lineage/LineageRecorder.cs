@@ -13,36 +13,29 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
     public async Task<TableLineage?> AfterAsync(string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
         var added = change.Sources ?? (change.AddsRows ? SourcesOfStream(dataset) : []);
-        var replacesAll = change.IsWhole && (change.Sources is not null || change.IsPlainWrite);
+        var replacesAll = change.EndsSources || (change.IsWhole && (change.Sources is not null || change.IsPlainWrite));
         if (added.Count == 0 && !replacesAll) return null;
 
         var known = TableLineage.Of(before?.Metadata);
-        var after = known.With(added, replacesAll);
+        var after = change.EndsSources && before is not null ? known.WithOnly(added, before.Version + 1) : known.With(added, replacesAll);
         if (after.Sources.SequenceEqual(known.Sources)) return null;
-        if (after.Sources.Count / PruneInterval == known.Sources.Count / PruneInterval) return after;
-
-        var graph = new DatasetGraph(await datasets.Relations.ListAsync("", ct));
-        var kept = after.Sources.Where(source => !graph.IsGone(source)).ToList();
-        // The grants on a deleted source still apply to the rows that came from it.
-        foreach (var gone in after.Sources.Where(graph.IsGone).OrderBy(source => source.Via is not null).DistinctBy(source => source.Name))
-        {
-            if (await datasets.Access.IsClosedAsync(gone.Name, ct)) kept.Add(gone with { ReadBy = null });
-        }
-
-        return after with { Sources = kept, IsIncomplete = after.IsIncomplete || kept.Count < after.Sources.Count };
+        return after.Sources.Count / PruneInterval == known.Sources.Count / PruneInterval ? after : await PruneAsync(after, ct);
     }
 
-    /// <summary>A notice that names who loses access to an existing table through its new lineage; null if nobody does.</summary>
-    public async Task<string?> FindLockoutAsync(DeltaSnapshot? before, TableLineage? after, CancellationToken ct)
+    private async Task<TableLineage> PruneAsync(TableLineage lineage, CancellationToken ct)
     {
-        if (before is null || after is null) return null;
-        var known = TableLineage.Of(before.Metadata).Sources.Where(IsDirect).Select(KeyOf);
-        var added = after.Sources.Where(IsDirect).ExceptBy(known, KeyOf).ToList();
-        return added.Count == 0 ? null : await datasets.Access.FindLockoutAsync(DataUse.Dataset(before.Dataset), added, ct);
+        var graph = new DatasetGraph(await datasets.Relations.ListAsync("", ct));
+        var kept = lineage.Sources.Where(source => !graph.IsGone(source)).ToList();
+        var deleted = lineage.Sources.Where(graph.IsGone).ToList();
+        // The grants on a deleted source still apply to the rows that came from it.
+        foreach (var same in deleted.GroupBy(source => (source.Name, source.EndedAt is null)))
+        {
+            if (await datasets.Access.IsClosedAsync(same.Key.Name, ct)) kept.Add(DataSource.Merge(same) with { ReadBy = null });
+        }
 
-        static bool IsDirect(DataSource source) => source.Via is null;
-
-        static DataSource KeyOf(DataSource source) => source with { IsReplaced = false };
+        // The list no longer has all that its sources were made from.
+        if (deleted.Exists(source => source.EndedAt is null)) kept = kept.ConvertAll(source => source with { Revision = null });
+        return lineage with { Sources = kept, IsIncomplete = lineage.IsIncomplete || kept.Count < lineage.Sources.Count };
     }
 
     private static List<DataSource> SourcesOfStream(string dataset)

@@ -3,30 +3,6 @@ using System.Text.Json.Serialization;
 
 namespace Pipeline.Storage;
 
-/// <summary>A dataset or a model that rows were computed from.</summary>
-/// <param name="Name">Its name at the time, as in <see cref="DataUse.Inputs"/>.</param>
-/// <param name="Id">Its <see cref="TableLineage.IdOf">id</see>; null if only its name is known.</param>
-internal sealed record DataSource(string Name, string? Id = null)
-{
-    /// <summary>For a source of a source, the id of the table in between. It stands in for that table once that is deleted.</summary>
-    public string? Via { get; init; }
-
-    /// <summary>The user who read it with the rights of a view's owner, and may therefore read the result; null for none.</summary>
-    public string? ReadBy { get; init; }
-
-    /// <summary>Whether only earlier versions have such rows.</summary>
-    public bool IsReplaced { get; init; }
-
-    /// <summary>A dataset that is read, followed by its own sources.</summary>
-    public static IEnumerable<DataSource> Of(string name, DeltaMetadata? table)
-    {
-        if (table is null || ConnectedName.Is(name)) return [new(DataUse.Dataset(name))];
-        var id = TableLineage.IdOf(table);
-        var inherited = TableLineage.Of(table).Sources.Select(source => source with { Via = id, ReadBy = null });
-        return [new(DataUse.Dataset(name), id), .. inherited];
-    }
-}
-
 /// <summary>Where a table's rows came from. As a table property, it commits with the rows and is part of every checkpoint.</summary>
 internal sealed record TableLineage
 {
@@ -40,6 +16,9 @@ internal sealed record TableLineage
 
     /// <summary>The sources of all its versions.</summary>
     public IReadOnlyList<DataSource> Sources { get; init; } = [];
+
+    /// <summary>It rises whenever a source ends, at least to the number of that version.</summary>
+    public long Revision { get; init; }
 
     /// <summary>The Delta id that it had before its first rename; null if it was never renamed.</summary>
     public string? OriginalId { get; init; }
@@ -72,6 +51,9 @@ internal sealed record TableLineage
     /// <summary>Identifies a table across renames.</summary>
     public static string IdOf(DeltaMetadata table) => Of(table).OriginalId ?? table.Id;
 
+    /// <summary>Whether each version lists all of its sources. The releases that recorded none did not record a creator either.</summary>
+    public static bool IsVersioned(DeltaMetadata table) => table.Configuration.ContainsKey(TableRules.Creator);
+
     /// <summary>That of a version of a table under its next name.</summary>
     public static TableLineage AfterRename(DeltaSnapshot table, DeltaMetadata version) => Of(version) with
     {
@@ -82,21 +64,27 @@ internal sealed record TableLineage
     /// <summary>The lineage after a commit of rows from some sources.</summary>
     public TableLineage With(IEnumerable<DataSource> added, bool replacesAll)
     {
-        var known = Sources.Select(source => replacesAll ? source with { IsReplaced = true } : source);
-        return this with { Sources = [.. known.Concat(added).GroupBy(source => (source.Name, source.Id)).Select(Merge)] };
+        var all = Sources.Select(source => replacesAll ? source with { IsReplaced = true } : source).Concat(added).ToList();
+        var current = all.Where(source => source.EndedAt is null).GroupBy(KeyOf).Select(DataSource.Merge).ToList();
+        var byKey = current.ToLookup(KeyOf);
+        var ended = all.Where(source => source.EndedAt is not null && !byKey[KeyOf(source)].Any(same => same.Covers(source)))
+            .GroupBy(source => (KeyOf(source), source.Via is null)).Select(DataSource.Merge).ToList();
+        return this with { Sources = [.. ended, .. current], Revision = Math.Max(Revision, ended.Max(source => source.EndedAt) ?? 0) };
 
-        // The first path to a source cannot lead through this table, so it is the one to keep.
-        static DataSource Merge(IEnumerable<DataSource> same)
-        {
-            var direct = same.Where(source => source.Via is null).ToList();
-            var kept = direct.FirstOrDefault() ?? same.First();
-            return kept with
-            {
-                IsReplaced = same.All(source => source.IsReplaced),
-                ReadBy = direct.TrueForAll(source => source.ReadBy == kept.ReadBy) ? kept.ReadBy : null,
-            };
-        }
+        static (string, string?) KeyOf(DataSource source) => (source.Name, source.Id);
     }
+
+    /// <summary>The lineage of a version that has no other sources than these.</summary>
+    public TableLineage WithOnly(IEnumerable<DataSource> sources, long version)
+    {
+        var revision = Math.Max(Revision + 1, version);
+        var ended = this with { Sources = [.. Sources.Select(source => source with { EndedAt = source.EndedAt ?? revision })] };
+        return ended.With(sources, replacesAll: true);
+    }
+
+    /// <summary>The lineage of rows that may be from any version.</summary>
+    public TableLineage OfAllVersions() =>
+        this with { Sources = [.. Sources.Select(source => source with { EndedAt = null, Revision = null })], Revision = 0 };
 
     public string ToJson() => JsonSerializer.Serialize(this, s_json);
 }

@@ -45,6 +45,9 @@ internal sealed class AccessContext : IDisposable
     /// <summary>What the store has checked already.</summary>
     public ConcurrentDictionary<(string? JobId, string Subject, Privilege Privilege), bool> Checked { get; } = new();
 
+    /// <summary>The tables that the user may read, each with the stored lineage that this was decided by.</summary>
+    public ConcurrentDictionary<(string? JobId, string Subject, string? Lineage), bool> CheckedLineages { get; } = new();
+
     /// <summary>Runs for a caller until the calling asynchronous method ends.</summary>
     public static void Enter(ICaller caller) => s_current.Value = caller.User is { } user
         ? new AccessContext(caller, _ => Task.FromResult<Identity?>(user)) { IsOperator = user.IsOperator }
@@ -58,6 +61,13 @@ internal sealed class AccessContext : IDisposable
 
     /// <summary>The current user; null for the app's own work.</summary>
     public static async Task<Identity?> FindUserAsync(CancellationToken ct) => Current?._find is { } find ? await find(ct) : null;
+
+    /// <summary>Lets the user read and write the files of a subject. The caller has checked their right in another way.</summary>
+    public void Allow(string subject)
+    {
+        Checked[(DataFlow.Current?.JobId, subject, Privilege.Select)] = true;
+        Checked[(DataFlow.Current?.JobId, subject, Privilege.Modify)] = true;
+    }
 
     public void Dispose() => _hasEnded = true;
 }

@@ -32,7 +32,14 @@ internal interface IGuardedStore
 /// <param name="Privilege"><c>SELECT</c>, <c>MODIFY</c>, <c>ALL</c> or <c>OWNER</c>.</param>
 /// <param name="Grantor">Who granted it; absent for an owner, and for an object that is open because it has no grants.</param>
 /// <param name="Opens">The closed sources whose data the grantee may read in this object.</param>
-internal sealed record GrantView(string Type, string Name, string Grantee, string Privilege, string? Grantor, IReadOnlyList<string> Opens);
+internal sealed record GrantView(string Type, string Name, string Grantee, string Privilege, string? Grantor, IReadOnlyList<string> Opens)
+{
+    /// <summary>Why it does not let the grantee read the object; absent if it does.</summary>
+    public string? Warning { get; init; }
+
+    /// <summary>The item of <see cref="Opens"/> for all that a user owns, now or later.</summary>
+    public static string DataOf(string owner) => $"data of {owner}";
+}
 
 /// <summary>
 /// What the user of the <see cref="AccessContext"/> may do. Subjects are named as in <see cref="DataUse"/>. This base class allows
@@ -79,6 +86,12 @@ internal class DataAccess
     /// <summary>Checks that the user may open or write a file of a subject.</summary>
     public virtual ValueTask EnsureFileAsync(string subject, Privilege privilege, CancellationToken ct) => ValueTask.CompletedTask;
 
+    /// <summary>Checks the user's right to the sources of a version that was opened, which the latest one need not have.</summary>
+    /// <param name="version">The version.</param>
+    /// <param name="succession">Null unless time travel has asked for an earlier one.</param>
+    /// <param name="ct">Cancels the work.</param>
+    public virtual Task EnsureVersionAsync(DatasetSnapshot version, Succession? succession, CancellationToken ct) => Task.CompletedTask;
+
     /// <summary>Checks that the user may replace, rename or drop a subject, which takes ALL once it is closed.</summary>
     public virtual Task EnsureMayAlterAsync(string subject, CancellationToken ct) => Task.CompletedTask;
 
@@ -101,9 +114,9 @@ internal class DataAccess
     /// <summary>Whether a subject, or its schema, has had a grant.</summary>
     public virtual Task<bool> IsClosedAsync(string subject, CancellationToken ct) => Task.FromResult(false);
 
-    /// <summary>A notice that names who can no longer read a table once it has further sources; null if all still can.</summary>
-    public virtual Task<string?> FindLockoutAsync(string subject, IReadOnlyList<DataSource> added, CancellationToken ct) =>
-        Task.FromResult<string?>(null);
+    /// <summary>Comes before some datasets change in a way that may change who can read them.</summary>
+    public virtual Task<AccessReview> BeginReviewAsync(IReadOnlyList<string> names, CancellationToken ct) =>
+        Task.FromResult(AccessReview.None);
 
     /// <summary>Comes before a table or a model is deleted, so that what was derived from it stays as closed as its sources.</summary>
     public virtual Task BeforeDeleteAsync(string subject, CancellationToken ct) => Task.CompletedTask;

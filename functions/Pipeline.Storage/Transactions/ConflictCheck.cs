@@ -61,8 +61,10 @@ internal sealed class ConflictCheck(DatasetCatalog catalog, SquashedCommit commi
             || !commit.Replaced.TrueForAll(latest.Files.ContainsKey);
     }
 
+    // Rows that were staged while a source was listed must not be committed after it has ended.
     private static bool DiffersOnlyInLineage(DeltaMetadata one, DeltaMetadata other) =>
-        one.SchemaString == other.SchemaString && one.PartitionColumns.SequenceEqual(other.PartitionColumns)
+        TableLineage.Of(one).Revision == TableLineage.Of(other).Revision
+        && one.SchemaString == other.SchemaString && one.PartitionColumns.SequenceEqual(other.PartitionColumns)
         && one.Configuration.Except(other.Configuration).Concat(other.Configuration.Except(one.Configuration))
             .All(setting => setting.Key == TableLineage.Setting);
 }

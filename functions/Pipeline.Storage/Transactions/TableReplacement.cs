@@ -15,7 +15,7 @@ internal static class TableReplacement
         foreach (var action in actions) state.Apply(action);
         var created = new DeltaSnapshot(old.Dataset, old.Version, old.CommittedAt, state);
         var own = TableLineage.Of(created.Metadata);
-        var lineage = TableLineage.Of(old.Metadata).With(own.Sources, replacesAll: true);
+        var lineage = TableLineage.Of(old.Metadata).WithOnly(own.Sources.Select(source => source.InAnotherTable()), old.Version + 1);
         var settings = new Dictionary<string, string?>(created.Metadata.Configuration)
         {
             [TableLineage.Setting] = (lineage with { IsIncomplete = lineage.IsIncomplete || own.IsIncomplete }).ToJson(),

@@ -20,10 +20,13 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         {
             var checks = await CheckAsync(record, ct);
             commits.AddRange(checks.Select(check => check.Commit));
+            var redefined = commits.Where(commit => commit.Metadata is not null).Select(commit => commit.Table.Name);
+            var review = await catalog.Access.BeginReviewAsync([.. redefined], ct);
             record = await transactions.Relations.PrepareAsync(record, commits, warnings, ct);
             // From here on, a client that goes away must not leave tables locked.
             record = await DecideAsync(record, checks, CancellationToken.None);
             await FinishAsync(record, commits, warnings, CancellationToken.None);
+            warnings.AddRange(await review.EndAsync(CancellationToken.None));
         }
         catch (Exception e) when (tracker.HasCommitted && AfterCommit.IsOutage(e))
         {

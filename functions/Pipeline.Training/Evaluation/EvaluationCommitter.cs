@@ -122,6 +122,7 @@ internal sealed class EvaluationCommitter(
         // Checks the owner's grants again, and tells the audit log that the job does promote a version.
         owner?.ToCaller().Enter();
         await policy.EnsureAsync(plan.Spec.Use(DataFlow.OfJob(run.JobId)) with { Action = "PROMOTE" }, ct);
+        await models.EnsureMayPromoteAsync(winner.Name, "/promote", ct);
         if (!await models.TryPromoteAsync(winner.Name, winner.Version, plan.Promoted, ct))
             throw new TrainingException($"Another version of '{winner.Name}' was promoted during the evaluation.", "Evaluate it again.");
     }

@@ -32,14 +32,10 @@ internal sealed class EvaluationJobKind(IServiceProvider services) : IJobKind
         return new JobPlan(Kind, spec.Name, summary, stages, [], []);
     }
 
-    private Task<EvaluationPlan> CheckAsync(JobSpec job, CancellationToken ct)
+    private async Task<EvaluationPlan> CheckAsync(JobSpec job, CancellationToken ct)
     {
         var spec = job.Once(EvaluationSpec.Read);
-        if (spec.Promote && Caller.Current is { } caller && !caller.Has(Role.Operator))
-        {
-            throw new SpecException("/promote",
-                $"Promoting a model requires the role Operator; you have {caller.Role}. Ask the app's operator.", ProblemTypes.Forbidden);
-        }
-        return services.GetRequiredService<EvaluationPlanner>().PlanAsync(spec, ct);
+        if (spec.Promote) await services.GetRequiredService<ModelStore>().EnsureMayPromoteAsync(spec.Names()[0], "/promote", ct);
+        return await services.GetRequiredService<EvaluationPlanner>().PlanAsync(spec, ct);
     }
 }

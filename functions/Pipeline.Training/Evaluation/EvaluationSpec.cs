@@ -23,7 +23,7 @@ internal sealed record EvaluationSpec(
         public static readonly SpecField<string?> Metric = Table.Choice("metric", [.. Metrics.All.Select(metric => metric.Name)],
             "The metric that ranks the versions. By default auc for two classes, balanced-accuracy for more, and rmse for a quantity.");
         public static readonly SpecField<bool> Promote = Table.Flag("promote", false,
-            "Promotes the best version if it beats the baseline and the current one. Requires the operator role.");
+            "Promotes the best version if it beats the baseline and the current one. Requires ALL on the model, as its owner has.");
         public static readonly SpecField<double> MinimumChange = Table.Number("minimumChange", 0, 1e15, 0,
             "By how much a version must beat the current one to be promoted.");
     }

@@ -55,15 +55,22 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         new FileStreamResult(await models.OpenFileAsync(name, version, file, cancellationToken), "application/octet-stream");
 
     /// <summary>Promotes a version, making it the default when no version is specified.</summary>
+    /// <remarks>The caller needs ALL on the model, as its owner has.</remarks>
     [Function("PromoteModel")]
-    [RequiresRole(Role.Operator)]
+    [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(ModelView))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict)]
     public async Task<IActionResult> PromoteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/models/{name}/{version:int}/promote")] HttpRequest request,
         string name,
         int version,
-        CancellationToken cancellationToken) => Responses.Ok(await models.PromoteAsync(name, version, cancellationToken));
+        CancellationToken cancellationToken)
+    {
+        // A missing model is not found, rather than forbidden.
+        await models.GetAsync(name, cancellationToken);
+        await models.EnsureMayPromoteAsync(name, "", cancellationToken);
+        return Responses.Ok(await models.PromoteAsync(name, version, cancellationToken));
+    }
 
     /// <summary>Deletes a model and all its versions.</summary>
     [Function("DeleteModel")]

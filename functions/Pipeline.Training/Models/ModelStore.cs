@@ -100,6 +100,14 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         return await ViewAsync(name, versions, cancellationToken);
     }
 
+    /// <summary>Checks that the current user has ALL on a model.</summary>
+    /// <exception cref="SpecException">They have not.</exception>
+    internal async Task EnsureMayPromoteAsync(string name, string pointer, CancellationToken ct)
+    {
+        if (!await DataAccess.Of(store).ManagesAsync(DataUse.Model(name), ct))
+            throw new SpecException(pointer, $"Promoting model '{name}' needs ALL on it, or the role Operator.", ProblemTypes.Forbidden);
+    }
+
     /// <summary>Promotes a version, unless another than <paramref name="expected"/> is promoted by now.</summary>
     /// <exception cref="NotFoundException">The version was deleted.</exception>
     internal async Task<bool> TryPromoteAsync(string name, int version, int? expected, CancellationToken ct)

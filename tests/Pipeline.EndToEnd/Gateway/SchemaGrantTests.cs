@@ -32,6 +32,27 @@ public sealed class SchemaGrantTests(GatewaySite site)
         Assert.Equal("5200", await analyst.TextAsync("select n from vault.pay"));
     }
 
+    [Fact]
+    public async Task HasTablePrivilege_FollowsGrantsRolesAndLineage()
+    {
+        await using var owner = await site.OpenPostgresAsync("submitter", "Search Path=review");
+        await using var analyst = await site.OpenPostgresAsync();
+        await owner.TextAsync("create schema review; create table closed as select 1 as n; create table open (n int)");
+        await owner.TextAsync("revoke all on closed from public");
+        await owner.TextAsync("create table copied as select * from closed");
+
+        Assert.Equal("closed,copied,open", await TablesAsync("oid, 'insert'"));
+        Assert.Equal("open", await TablesAsync("'analyst', relname, 'delete, SELECT'"));
+        Assert.Equal("none", await TablesAsync("'analyst', oid, 'update'"));
+        Assert.Equal("false", await analyst.TextAsync("select has_table_privilege('review.closed', 'select')::text"));
+        Assert.Contains("no user", (await owner.FailsAsync("select has_table_privilege('nobody', 'open', 'select')")).MessageText);
+
+        Task<string> TablesAsync(string arguments) => owner.TextAsync($"""
+            select coalesce(string_agg(relname, ',' order by relname) filter (where has_table_privilege({arguments})), 'none')
+            from pg_class where relnamespace = 'review'::regnamespace
+            """);
+    }
+
     [Theory]
     [InlineData("revoke all on schema public from public", "REVOKE SELECT")]
     [InlineData("revoke usage on schema public from public", "REVOKE SELECT")]

@@ -91,8 +91,9 @@ internal sealed class DatasetRestoreCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         await using var app = await context.ConnectAsync();
-        DatasetText.Answer(context,
-            await app.Client.RestoreDatasetAsync(parsed.GetRequiredValue(_dataset), parsed.GetValue(_version), context.Interrupted));
+        var table = await app.Client.RestoreDatasetAsync(parsed.GetRequiredValue(_dataset), parsed.GetValue(_version), context.Interrupted);
+        DatasetText.Answer(context, table);
+        foreach (var notice in table.Notices ?? []) context.Note(Shown.Text(notice));
     }
 }
 

@@ -45,6 +45,7 @@ internal sealed class GrantsCommand : Verb
         var table = TextTable.Of([.. columns.Select(name => new TextTable.Column(name))], grants, Cells);
         context.AnswerList(
             grants, CliJson.Readable.GrantViewArray, (writer, all) => CsvText.Write(writer, columns, all, Cells), table, "No grants.");
+        foreach (var warning in grants.Select(grant => grant.Warning).OfType<string>().Distinct()) context.Note(Shown.Text(warning));
 
         static string[] Cells(GrantView grant) =>
             [grant.Type, grant.Name, grant.Grantee, grant.Privilege, grant.Grantor ?? "", string.Join(", ", grant.Opens)];

@@ -12,10 +12,12 @@ internal static class OwnedObjects
     {
         try
         {
-            return await ListAsync(client, user, ct) is not [_, ..] owned ? [] :
+            var grants = await DescribeGrantsAsync(client, user, ct);
+            return await ListAsync(client, user, ct) is not [_, ..] owned ? grants :
             [
                 $"These have no owner now: {Names(owned)}. A granted view among them can no longer read closed tables. "
                 + "Write ALTER … OWNER TO for each.",
+                .. grants,
             ];
         }
         catch (CliException e)
@@ -28,9 +30,24 @@ internal static class OwnedObjects
     public static async Task<List<string>> ReassignAsync(PipelineClient client, string user, string successor, CancellationToken ct)
     {
         var owned = await ListAsync(client, user, ct);
-        foreach (var one in owned) await client.ChangeGrantsAsync(new GrantRequest("owner", one.Name, [successor], Type: one.Type), ct);
-        return owned.Count == 0 ? [] : [$"{Shown.Text(successor)} now owns {Names(owned)}. A granted view reads with its owner's rights."];
+        var notes = await DescribeGrantsAsync(client, user, ct);
+        foreach (var one in owned)
+        {
+            var result = await client.ChangeGrantsAsync(new GrantRequest("owner", one.Name, [successor], Type: one.Type), ct);
+            notes.AddRange(result.Notices.Select(notice => Shown.Text(notice)));
+        }
+
+        if (owned.Count > 0) notes.Add($"{Shown.Text(successor)} now owns {Names(owned)}. A granted view reads with its owner's rights.");
+        return notes;
     }
+
+    private static async Task<List<string>> DescribeGrantsAsync(PipelineClient client, string user, CancellationToken ct) =>
+    [
+        .. (await client.ListGrantsAsync(null, null, null, ct))
+            .Where(row => row.Opens.Contains(GrantView.DataOf(UserStore.Prefix + user), StringComparer.OrdinalIgnoreCase))
+            .Select(row => Shown.Text($"The grant on schema {row.Name} to {row.Grantee} no longer opens the user's closed data in "
+                + "later tables. The new owner of that data can repeat it.")),
+    ];
 
     private static async Task<List<GrantView>> ListAsync(PipelineClient client, string user, CancellationToken ct) =>
     [

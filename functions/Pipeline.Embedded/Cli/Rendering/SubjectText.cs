@@ -23,7 +23,8 @@ internal static class SubjectText
             context.WriteTable(
                 TextTable.Of([new("location"), new("name"), new(done, true)], report.Found, f => [f.Place, f.Name, Shown.Number(f.Rows)]));
         if (report.Models.Count > 0)
-            context.Out.WriteLine($"Models trained on these datasets: {string.Join(", ", report.Models.Select(m => Shown.Text(m)))}. Retrain them.");
+            context.Out.WriteLine($"Models trained on these datasets: {string.Join(", ", report.Models.Select(m => Shown.Text(m)))}. "
+                + "Retrain them, and delete their earlier versions.");
         if (report.Remains.Count == 0)
             return;
         context.Out.WriteLine(report.Action == "forget" ? "What may remain:" : "Not searched:");

@@ -89,7 +89,8 @@ internal sealed class AccessHistory(Random random, ApiUser admin, ApiUser keeper
             3 => CreateAsync(name, JobOf(name, query, $$""", "output": { "dataset": "{{name}}" }""")),
             4 => CreateAsync(name, JobOf(name, $"create temp table staged as {query}; create table {name} as from staged")),
             5 => RunAsync(keeper, $"insert into {table} (id, name) values (2, '{Mark}')"),
-            6 => RunAsync(keeper, $"create or replace table {table} as {Pick([query, "select 1::bigint as id, '7' as name"])}"),
+            6 when random.Next(2) == 0 => RunAsync(keeper, $"create or replace table {table} as {query}"),
+            6 => ReplaceByOpenRowsAsync(name, query),
             7 => RunAsync(keeper, Pick([$"delete from {table} where name = '{Mark}'", $"truncate {table}", $"optimize {table}"])),
             8 => RunAsync(keeper, $"comment on table {table} is '{Mark}'", $"alter table {table} alter name set default '{Mark}'"),
             9 => ViewAsync(name, source, $"create view {name} as {query}"),
@@ -111,6 +112,15 @@ internal sealed class AccessHistory(Random random, ApiUser admin, ApiUser keeper
         _tables.Add(name);
         Datasets.Add(name);
         return RunAsync(keeper, statements);
+    }
+
+    // The table is open afterwards. Its first version, its jobs and its copy are not.
+    private Task ReplaceByOpenRowsAsync(string name, string query)
+    {
+        Datasets.Add(name);
+        return CreateAsync(
+            $"{name}_copy", $"create table {name} as {query}", $"create table {name}_copy as from {name}", JobOf(name, $"from {name}"),
+            $"create or replace table {name} as select 1::bigint as id, '7' as name");
     }
 
     private Task ViewAsync(string name, string source, params string[] statements)

@@ -32,6 +32,17 @@ internal sealed record ApiUser(string Name, string Key, HttpClient Http)
         Assert.True(job.GetProperty("status").GetString() == expected, $"{Name}: {body}: {job}");
     }
 
+    /// <summary>Runs a spec that may be rejected or fail, and returns its warnings.</summary>
+    public async Task<string> TryRunAsync(string spec)
+    {
+        var (status, body, _) = await TrySendAsync("POST jobs", spec);
+        Assert.True((int)status < 500, body);
+        if (status != HttpStatusCode.Accepted) return "";
+        var job = await Poll.UntilAsync(() => SendAsync($"GET jobs/{JsonElement.Parse(body).GetProperty("id")}"), HasEnded);
+        return job.TryGetProperty("output", out var output) && output.TryGetProperty("warnings", out var warnings)
+            ? string.Join('\n', warnings.EnumerateArray()) : "";
+    }
+
     /// <summary>The ids of all jobs, once they have ended.</summary>
     public async Task<List<string>> EndedJobsAsync()
     {

@@ -1,0 +1,51 @@
+namespace Pipeline.Storage;
+
+/// <summary>Opens rows that a table no longer has. They come with their own sources, on which the user's rights are checked.</summary>
+internal sealed class VersionReader(DatasetCatalog datasets)
+{
+    /// <summary>A version that time travel or a restore asks for.</summary>
+    /// <exception cref="DataPolicyException">The user may not read it.</exception>
+    public async Task<DatasetSnapshot> OpenAsync(DeltaSnapshot latest, DatasetVersion wanted, CancellationToken ct)
+    {
+        var past = await datasets.Log.ReadAsync(latest, wanted, ct);
+        var rows = DatasetCatalog.SnapshotOf(past);
+        if (past.Version < latest.Version && !TableLineage.IsVersioned(past.Metadata)) rows = WithAllSources(rows, latest);
+        if (await datasets.Access.GrantsApplyAsync(ct))
+            await datasets.Access.EnsureVersionAsync(rows, await FindSuccessionAsync(latest, past, ct), ct);
+        return rows;
+    }
+
+    /// <summary>The files that were added after a version. Those that a compaction has merged may have been replaced since.</summary>
+    /// <exception cref="DataPolicyException">The user may not read them.</exception>
+    public async Task<DatasetSnapshot> OpenAddedAsync(DeltaSnapshot latest, long after, IReadOnlyList<DeltaAdd> files, CancellationToken ct)
+    {
+        var rows = DatasetCatalog.SnapshotOf(latest, files);
+        if (TableLineage.Of(latest.Metadata).Revision > after && !files.All(file => latest.Files.ContainsKey(file.Key)))
+            rows = WithAllSources(rows, latest);
+        await datasets.Access.EnsureVersionAsync(rows, null, ct);
+        return rows;
+    }
+
+    private static DatasetSnapshot WithAllSources(DatasetSnapshot rows, DeltaSnapshot latest)
+    {
+        var settings = new Dictionary<string, string?>(rows.Metadata!.Configuration)
+        {
+            [TableLineage.Setting] = TableLineage.Of(latest.Metadata).OfAllVersions().ToJson(),
+        };
+        return rows with { Metadata = rows.Metadata with { Configuration = settings } };
+    }
+
+    private async Task<Succession?> FindSuccessionAsync(DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
+    {
+        if (past.Version == latest.Version) return null;
+        var next = await datasets.Log.ReadCommitAsync(past.Dataset, past.Version + 1, ct);
+        var at = next?.Max(action => action.CommitInfo?.Timestamp) ?? past.CommittedAt.ToUnixTimeMilliseconds();
+        var lost = past.Columns.ExceptBy(latest.Columns.Select(one => one.Name), one => one.Name, StringComparer.OrdinalIgnoreCase);
+        return new Succession(DateTimeOffset.FromUnixTimeMilliseconds(at), lost.Any());
+    }
+}
+
+/// <summary>The end of a version as the latest.</summary>
+/// <param name="At">When the next one was committed.</param>
+/// <param name="HasDroppedColumns">Whether it has columns that the table lacks now.</param>
+internal sealed record Succession(DateTimeOffset At, bool HasDroppedColumns);
