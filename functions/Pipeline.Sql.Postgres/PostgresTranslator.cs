@@ -13,11 +13,31 @@ internal sealed class PostgresTranslator(ISqlCatalog catalog, TranslationOptions
         var tokens = new TokenCursor(sql);
         if (SchemaPrivileges.Translate(tokens) is { } grant)
             return new Translation(grant, [], ["ALL on a schema includes the rows of its tables"], []);
+        var types = new UserTypes(catalog, this);
+        if ((await types.TranslateAsync(tokens, ct) ?? await PartitionedTables.AttachAsync(tokens, catalog, ct)) is { } definition)
+            return definition;
+        var statement = Scan(tokens);
+        if (!statement.DefinesColumns || await types.ExpandAsync(tokens, statement, ct) is not var (expanded, notices))
+            return await TranslateAsync(sql, tokens, statement, ct);
+
+        tokens = new TokenCursor(expanded);
+        var translation = await TranslateAsync(expanded, tokens, Scan(tokens), ct);
+        return translation with { Notices = [.. notices, .. translation.Notices] };
+    }
+
+    private static StatementScanner Scan(TokenCursor tokens)
+    {
         var statement = new StatementScanner(tokens);
         statement.Scan();
+        return statement;
+    }
+
+    private async Task<Translation> TranslateAsync(string sql, TokenCursor tokens, StatementScanner statement, CancellationToken ct)
+    {
         var tables = new Dictionary<string, IReadOnlyList<ColumnSchema>?>();
         foreach (var table in statement.Tables.DistinctBy(table => table.Sql)) tables[table.Sql] = await catalog.ColumnsAsync(table, ct);
         var context = new TranslationContext(catalog, options, tables, ct) { DefinesColumns = statement.DefinesColumns };
+        if (PartitionedTables.Create(statement, context) is { } view) return view;
         if (sql.Contains("group", StringComparison.OrdinalIgnoreCase))
         {
             foreach (var table in statement.Tables.DistinctBy(table => table.Sql).Where(table => tables[table.Sql] is not null))

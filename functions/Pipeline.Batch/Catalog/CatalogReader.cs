@@ -81,6 +81,11 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         return TableConstraints.Of(table).Keys.FirstOrDefault(key => key.IsPrimary)?.Columns ?? [];
     }
 
+    /// <summary>The plain view that has a name, in any case; null if there is none.</summary>
+    public async Task<ViewDefinition?> FindViewAsync(string dataset, CancellationToken ct) =>
+        !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored
+            ? (await datasets.Relations.FindOrUnreadableAsync(stored, ct) as StoredDefinition)?.View : null;
+
     /// <summary>The source, sink or view over a source that has a name, in any case; null if there is none.</summary>
     public async Task<ViewDefinition?> FindPartAsync(string dataset, CancellationToken ct) =>
         !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored

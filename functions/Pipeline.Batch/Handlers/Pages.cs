@@ -6,6 +6,7 @@ internal static class Pages
     public const string Batch = "Pipeline.Batch/README.md";
     public const string Statements = "Pipeline.Batch/Statements/README.md";
     public const string Tables = "Pipeline.Batch/Catalog/README.md";
+    public const string Dialect = "Pipeline.Sql.Postgres/README.md";
     public const string Views = "Pipeline.Batch/Views/README.md";
     public const string Streams = "Pipeline.Streams/Statements/README.md";
     public const string Grants = "Pipeline.Governance/Grants/README.md";

@@ -34,6 +34,7 @@ internal abstract class StatementHandler
         CatalogStatement { IsDefinition: true, Stream: not null } create => new StreamHandler(create),
         CatalogStatement { Action: CatalogAction.UndropTable or CatalogAction.UndropView } undrop => new UndropHandler(undrop),
         CatalogStatement definition => new DefinitionHandler(definition),
+        TypeStatement type => new TypeHandler(type),
         SchemaStatement schema => new SchemaHandler(schema),
         AccessStatement access => new GrantHandler(access),
         FlushStatement flush => new FlushHandler(flush),

@@ -46,6 +46,15 @@ internal sealed partial class DialectTranslation(
     public async Task<IReadOnlyList<string>> PrimaryKeyAsync(TableName table, CancellationToken ct) =>
         table.Version.Length == 0 ? await catalog.PrimaryKeyAsync(await names.FindAsync(table.Parts, input.Session, ct), ct) : [];
 
+    public async Task<(string Dataset, ViewDefinition? View)> ResolveAsync(TableName table, CancellationToken ct)
+    {
+        var dataset = await names.FindAsync(table.Parts, input.Session, ct);
+        return (dataset, await catalog.FindViewAsync(dataset, ct));
+    }
+
+    public Task<(string Schema, string? Definition)> FindTypeAsync(IReadOnlyList<string> name, CancellationToken ct) =>
+        names.FindTypeAsync(name, input.Session, ct);
+
     public string? TypeOf(string expression)
     {
         using var binder = new QueryBinder([]);

@@ -47,6 +47,24 @@ internal sealed class NameResolver(DatasetCatalog datasets)
             ?? throw Error(ErrorCodes.UnknownTable, $"There is no table {table}, as the search path has no schema. Write public.{table}.");
     }
 
+    /// <summary>The domain or enum of a name. Without a definition, it has the schema in which it would be created.</summary>
+    public async Task<(string Schema, string? Definition)> FindTypeAsync(
+        IReadOnlyList<string> name, SqlSession session, CancellationToken ct)
+    {
+        var candidates = name.Count > 1 ? [SchemaOf(name, session)] : PathOf(session);
+        string? first = null;
+        foreach (var schema in candidates)
+        {
+            var stored = await datasets.Schemas.FindAsync(schema, ct);
+            if (stored is not null || SchemaNames.IsPublic(schema)) first ??= schema;
+            if (stored?.Types?.GetValueOrDefault(name[^1]) is not { } definition) continue;
+            await datasets.Access.EnsureAsync(DataUse.Schema(stored.Name), Privilege.Select, ct);
+            return (stored.Name, definition);
+        }
+
+        return (first ?? candidates.FirstOrDefault(SchemaNames.Public), null);
+    }
+
     /// <summary>A statement with a dataset in place of each table name. Resolving that again without a session changes nothing.</summary>
     /// <param name="sql">The statement.</param>
     /// <param name="session">Its session.</param>

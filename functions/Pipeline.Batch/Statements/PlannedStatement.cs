@@ -31,6 +31,9 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedUndrop? Undrop { get; init; }
 
+    /// <summary>The type that it creates or drops.</summary>
+    public TypeStatement? Type { get; init; }
+
     /// <summary>For a statement about grants, what is done.</summary>
     public AccessStatement? Access { get; init; }
 

@@ -75,6 +75,7 @@ internal abstract class JobTarget
         _ when statement.Command is { } command => new DefinitionTarget(statement, command),
         _ when statement.Streams is { } streams => new StreamTarget(statement, streams),
         _ when statement.Flush is { } flush => new FlushTarget(statement, flush),
+        _ when statement.Type is { } type => new TypeTarget(statement, type),
         _ when statement.Undrop is { } undrop => new UndropTarget(statement, undrop),
         _ when statement.Schema is { } schema => new SchemaTarget(statement, schema),
         _ when statement.Access is { } access => new GrantTarget(statement, access),

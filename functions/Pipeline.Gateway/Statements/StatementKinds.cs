@@ -51,7 +51,8 @@ internal static class StatementKinds
     private static bool IsCreateAs(SqlTokenList sql) => new SqlTokens(sql.ToString()).FirstOf("AS") is not null;
 
     private static string? ObjectOf(SqlTokenList sql) => Enumerable.Range(1, HeadLength).Select(sql.Word)
-        .FirstOrDefault(word => word is "TABLE" or "VIEW" or "MATERIALIZED" or "SCHEMA" or "INDEX" or "SOURCE" or "SINK" or "SEQUENCE")
+        .FirstOrDefault(word => word is "TABLE" or "VIEW" or "MATERIALIZED" or "SCHEMA" or "INDEX" or "SOURCE" or "SINK" or "SEQUENCE"
+            or "TYPE" or "DOMAIN")
         ?.Replace("MATERIALIZED", "MATERIALIZED VIEW", StringComparison.Ordinal);
 
     private static string? VerbOf(SqlTokenList sql) => sql.Word(0) switch

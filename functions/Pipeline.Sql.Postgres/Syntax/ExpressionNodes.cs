@@ -62,6 +62,9 @@ internal sealed record FunctionCall(string Name, params IReadOnlyList<Expr> Argu
 {
     public bool IsDistinct { get; init; }
 
+    /// <summary>Whether it names the schema <c>public</c>, where PostgreSQL has only what users have defined.</summary>
+    public bool IsInPublic { get; init; }
+
     /// <summary>DuckDB's IGNORE NULLS.</summary>
     public bool IgnoresNulls { get; init; }
 
@@ -94,6 +97,9 @@ internal sealed record Verbatim(string Sql) : Expr;
 internal sealed record TypeName(string Name, IReadOnlyList<int> Modifiers, string Sql)
 {
     public int Dimensions { get; init; }
+
+    /// <summary>The schema that it was written with; null for none.</summary>
+    public string? Schema { get; init; }
 }
 
 internal sealed record SortItem(Expr Key, bool IsDescending, bool? NullsFirst);

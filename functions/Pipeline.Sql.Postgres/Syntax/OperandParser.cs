@@ -85,7 +85,8 @@ internal sealed class OperandParser(TokenCursor tokens, ExpressionParser express
     {
         if (!tokens.At("(")) return new FieldAccess(operand, name);
         var call = expressions.Calls.ParsePlain(name);
-        return operand is ColumnRef { Parts: ["public"] } ? call : call with { Arguments = [operand, .. call.Arguments] };
+        return operand is ColumnRef { Parts: ["public"] }
+            ? call with { IsInPublic = true } : call with { Arguments = [operand, .. call.Arguments] };
     }
 
     private Star Star(string? relation)

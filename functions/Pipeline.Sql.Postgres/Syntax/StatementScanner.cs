@@ -16,6 +16,9 @@ internal sealed class StatementScanner(TokenCursor tokens)
     /// <summary>Whether its expressions are stored with a table, as defaults and checks.</summary>
     public bool DefinesColumns { get; private set; }
 
+    /// <summary>The table that is created with PARTITION BY, and whether IF NOT EXISTS is written; null for none.</summary>
+    public (TableName Name, bool MayExist)? PartitionedTable { get; private set; }
+
     /// <summary>The tables whose columns the translation needs.</summary>
     public IReadOnlyList<TableName> Tables => _queries.Tables;
 
@@ -71,10 +74,7 @@ internal sealed class StatementScanner(TokenCursor tokens)
     }
 
     // What follows would reach DuckDB untranslated, unless it is a clause without expressions or one that is rejected.
-    private void ExpectEnd(params string[] clauses)
-    {
-        if (!tokens.AtEnd && !clauses.Any(tokens.At)) throw tokens.Unexpected("the end of the statement");
-    }
+    private void ExpectEnd(params string[] clauses) => tokens.ExpectEnd(clauses);
 
     private void ReadTarget(bool mayHaveAlias)
     {
@@ -167,13 +167,14 @@ internal sealed class StatementScanner(TokenCursor tokens)
 
     private void Create()
     {
+        var isPlainTable = tokens.Index == 1 && tokens.At("table");
         tokens.AcceptAny("or replace", "or refresh");
         tokens.AcceptAny("global", "local");
         tokens.AcceptAny("temporary", "temp", "unlogged", "materialized");
         var isSink = tokens.At("sink");
         if (tokens.AcceptAny("table", "view", "sink") is null) return;
-        tokens.Accept("if not exists");
-        _queries.From.ParseTableName();
+        var mayExist = tokens.Accept("if not exists");
+        var name = _queries.From.ParseTableName();
         var afterName = tokens.Index;
         while (!tokens.AtEnd && !tokens.At("as")) tokens.Skip();
         if (tokens.Accept("as"))
@@ -189,6 +190,8 @@ internal sealed class StatementScanner(TokenCursor tokens)
         if (!tokens.Accept("(")) return;
         do TableElement();
         while (tokens.Accept(","));
+        if (isPlainTable && tokens.Accept(") partition by") && tokens.Symbol() is "range" or "list" or "hash")
+            PartitionedTable = (name, mayExist);
     }
 
     private void Alter()

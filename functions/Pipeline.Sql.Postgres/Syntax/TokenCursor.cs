@@ -37,6 +37,9 @@ internal sealed class TokenCursor
     /// <summary>Whether the name of a new column has lost its capitals.</summary>
     public bool HasFoldedAlias { get; private set; }
 
+    /// <summary>The types that were parsed, by the number of their first token.</summary>
+    public Dictionary<int, (TypeName Type, int End)> Types { get; } = [];
+
     public bool AtEnd => Index >= _tokens.Count;
 
     /// <summary>Whether a name comes next that is no reserved word.</summary>
@@ -87,6 +90,12 @@ internal sealed class TokenCursor
     public void Expect(string symbols)
     {
         if (!Accept(symbols)) throw Unexpected(symbols.ToUpperInvariant());
+    }
+
+    /// <summary>Checks that nothing comes next, or one of some clauses.</summary>
+    public void ExpectEnd(params string[] clauses)
+    {
+        if (!AtEnd && !clauses.Any(At)) throw Unexpected("the end of the statement");
     }
 
     /// <summary>Rejects a feature if its keywords come next.</summary>

@@ -9,12 +9,16 @@ internal static class TypeParser
 
     public static TypeName Parse(TokenCursor tokens)
     {
-        var type = ParseScalar(tokens);
+        var start = tokens.Index;
+        var type = tokens.Symbol(1) == "." && !tokens.At("pg_catalog") ? ParseQualified(tokens) : ParseScalar(tokens);
         if (type.Name == "interval" && tokens.Symbol() is "year" or "month" or "day" or "hour" or "minute" or "second")
             throw Errors.Unsupported("An interval type with fields", "Use interval and date_trunc().");
         var dimensions = tokens.Accept("array") && !tokens.At("[") ? 1 : 0;
         for (; tokens.At("["); dimensions++) tokens.Skip();
-        return dimensions > Nesting.MaxDepth ? throw SqlNesting.TooDeep() : type with { Dimensions = dimensions };
+        if (dimensions > Nesting.MaxDepth) throw SqlNesting.TooDeep();
+        type = type with { Dimensions = dimensions };
+        tokens.Types[start] = (type, tokens.Index);
+        return type;
     }
 
     public static TypeName ParseScalar(TokenCursor tokens)
@@ -33,6 +37,14 @@ internal static class TypeParser
             "character" => new TypeName("bpchar", modifiers is [] ? [1] : modifiers, sql),
             _ => new TypeName(name, modifiers, sql),
         };
+    }
+
+    private static TypeName ParseQualified(TokenCursor tokens)
+    {
+        var start = tokens.Index;
+        var schema = tokens.Name();
+        tokens.Expect(".");
+        return new TypeName(tokens.Name(), [], tokens.Text(start, tokens.Index)) { Schema = schema };
     }
 
     private static string ReadName(TokenCursor tokens)

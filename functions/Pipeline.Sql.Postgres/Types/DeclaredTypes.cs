@@ -12,6 +12,10 @@ internal static class DeclaredTypes
 
     public static string ToDuckDb(TypeName name) => Find(name)?.DuckDb ?? DuckDbText(name);
 
+    /// <summary>Whether a name may be that of a domain or an enum.</summary>
+    public static bool MayBeUserDefined(TypeName name) => name.Schema is not null || (name.Name != "tsvector"
+        && IdentityColumn.TypeOfSerial(name.Name.ToUpperInvariant()) is null && Find(name with { Dimensions = 0 }) is null);
+
     /// <summary>An explicit cast.</summary>
     public static Value Cast(Value value, TypeName name, TranslationContext context)
     {
@@ -36,12 +40,13 @@ internal static class DeclaredTypes
             ("numeric", []) => "numeric(38,10); a value with more digits is rejected. Declare a precision and scale to choose another",
             ("varchar", [_]) => "text, of any length. To limit the length, add a CHECK",
             ("bpchar", _) => "text, of any length and without padding",
+            ("tsvector", _) => "text, which keeps each value as it was written. There is no text search",
             ("jsonb", _) => "json, which keeps each document as it was written",
             ("timestamp" or "timestamptz" or "time" or "interval", [< MaxTimePrecision]) => $"{name.Name}, which keeps microseconds",
             _ => null,
         };
         if (notice is not null) context.ChangesType(column, notice);
-        var type = Find(name);
+        var type = Find(name.Name == "tsvector" ? name with { Name = "text" } : name);
         if (type is null) return SqlType.Unresolved with { DuckDb = DuckDbText(name) };
         return SqlType.FromDuckDb(type.DuckDb);
     }
@@ -49,6 +54,8 @@ internal static class DeclaredTypes
     // Null for a type that only DuckDB has.
     private static SqlType? Find(TypeName name)
     {
+        if (name.Schema is not null)
+            throw Errors.Unsupported($"The type {name.Sql}", "Only a table's definition can name a domain or an enum, once it is created.");
         var scalar = name.Name switch
         {
             "numeric" when name.Modifiers.Count > 0 => Decimal(name.Modifiers[0], name.Modifiers.ElementAtOrDefault(1)),

@@ -104,7 +104,7 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
     public static string Outline(WriteStatement statement) => statement switch
     {
         NoticeStatement notice => notice.Query,
-        SchemaStatement or AccessStatement or FlushStatement => "SELECT 1",
+        SchemaStatement or TypeStatement or AccessStatement or FlushStatement => "SELECT 1",
         CreateStatement create => create.Query,
         ViewStatement { Query.Text: var query } when StreamQueryText.HasFlinkSyntax(query) => StreamQueryText.Outline(query),
         CatalogStatement { IsDefinition: true, Query: { } query } when StreamQueryText.HasFlinkSyntax(query) =>

@@ -19,6 +19,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         if (tokens.Accept("DROP MATERIALIZED VIEW")) return Drop(CatalogAction.DropMaterializedView);
         if (tokens.Accept("DROP SOURCE")) return Drop(CatalogAction.DropView) with { Stream = new StreamPart(StreamPartKind.Source) };
         if (tokens.Accept("DROP SINK")) return Drop(CatalogAction.DropView) with { Stream = new StreamPart(StreamPartKind.ViewSink) };
+        if (TypeStatement.Parse(tokens) is { } type) return type;
         if (tokens.Accept("UNDROP")) return Undrop();
         if (tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE")) return Truncate();
         if (tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE")) return Optimize();

@@ -33,7 +33,7 @@ internal static class UnsupportedStatements
         ("POLICY", "Filter the rows in a view with current_user or is_member, and grant SELECT on that."),
         ("PRIVILEGES", "A GRANT ON SCHEMA covers its later tables too."),
         ("TRIGGER RULE", "Use a materialized view, or a subscription that runs a job when a dataset changes."),
-        ("TYPE DOMAIN", "Use a built-in type with a CHECK constraint."),
+        ("TYPE DOMAIN", "Only the PostgreSQL port creates and drops domains and enums. Change a column's CHECK constraint instead."),
         ("DATABASE", "An app is one database. Use CREATE SCHEMA."),
         ("SCHEMA", "Create another schema, and move tables there with ALTER TABLE … SET SCHEMA."));
 

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -10,6 +12,10 @@ internal sealed record StoredSchema(string Name, string? Comment = null)
 {
     /// <summary>The user who created it; null if that is unknown, or it took over existing datasets.</summary>
     public string? Owner { get; init; }
+
+    /// <summary>The definitions of its domains and enums, by name; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableDictionary<string, string>? Types { get; init; }
 }
 
 /// <summary>Stores schemas, each as one small file. Their tables are the datasets whose names start with theirs and a dot.</summary>
@@ -29,7 +35,7 @@ internal sealed class SchemaFiles(IObjectStore store)
     public async Task<StoredSchema?> FindAsync(string name, CancellationToken ct) => !IsName(name) ? null
         : (await store.FindJsonAsync<StoredSchema>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct))?.Value;
 
-    /// <summary>All schemas, <c>public</c> first. That has a file only for its comment.</summary>
+    /// <summary>All schemas, <c>public</c> first. That has a file only for its comment and types.</summary>
     public async Task<List<StoredSchema>> ListAsync(CancellationToken ct)
     {
         List<StoredSchema> schemas = [new(SchemaNames.Public)];
@@ -67,6 +73,29 @@ internal sealed class SchemaFiles(IObjectStore store)
         catch (ConditionFailedException)
         {
             // An earlier attempt has created it.
+        }
+    }
+
+    /// <summary>Changes a schema. After a write conflict, the change is made again.</summary>
+    /// <exception cref="StorageException">There is no such schema.</exception>
+    public async Task ChangeAsync(string name, Func<StoredSchema, StoredSchema> change, CancellationToken ct)
+    {
+        while (true)
+        {
+            var stored = !IsName(name) ? null
+                : await store.FindJsonAsync<StoredSchema>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct);
+            if (stored is null && !SchemaNames.IsPublic(name))
+                throw new StorageException($"There is no schema '{name}'.") { Code = ErrorCodes.UnknownSchema };
+            try
+            {
+                var condition = stored is { ETag: var etag } ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
+                await WriteAsync(change(stored?.Value ?? new StoredSchema(SchemaNames.Public)), condition, ct);
+                return;
+            }
+            catch (ConditionFailedException)
+            {
+                // Another change has come first.
+            }
         }
     }
 

@@ -144,6 +144,49 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
             await ours.TextAsync("show create table t"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task DomainsEnumsAndPartitions_OfADump_TakePostgresRows()
+    {
+        var schema = $"s{Guid.NewGuid():n}"[..12];
+        await using var postgres = await ScratchPostgres.CreateAsync();
+        await using var ours = await site.OpenPostgresAsync("submitter");
+        const string Columns = "(born year, died year, size size, words tsvector)";
+        string[] statements =
+        [
+            $"create schema {schema}; set search_path = {schema}",
+            "create domain year as integer default 2000 constraint plausible check (value between 1901 and 2155)",
+            $"create type {schema}.size as enum ('small', 'it''s large')",
+            $"create table whole {Columns} partition by range (born)",
+            $"create table early {Columns}",
+            $"create table late (died year, born year default 2010, size {schema}.size default 'small'::{schema}.size, words tsvector)",
+            "alter table only whole attach partition early for values from (1901) to (2000)",
+            "alter table whole attach partition late default",
+            "insert into early values (1950, null, 'it''s large', $$'a':1$$); insert into late default values",
+            "select born, died, size::text, words::text from whole order by born",
+            "create domain unused as text; drop domain unused; drop type if exists unused",
+        ];
+        string[] failures = ["insert into late (died) values (1800)", "drop domain unused"];
+
+        foreach (var sql in statements) Assert.True(await CompareAsync(postgres.Connection, ours, sql));
+        foreach (var sql in failures) Assert.False(await CompareAsync(postgres.Connection, ours, sql));
+
+        Assert.Equal(PostgresErrorCodes.CheckViolation, (await ours.FailsAsync("insert into late (size) values ('huge')")).SqlState);
+    }
+
+    [Fact]
+    public async Task FunctionsOfADump_AreNotReplacedSilently()
+    {
+        await using var ours = await site.OpenPostgresAsync("submitter");
+        var warnings = new List<string>();
+        ours.Notice += (_, e) => warnings.Add(e.Notice.MessageText);
+
+        await using var command = new NpgsqlCommand("select public.group_concat(x) from (values ('a')) v (x)", ours);
+        await command.ExecuteNonQueryAsync();
+
+        Assert.Contains(warnings, warning => warning.StartsWith("public.group_concat() is this app's own", StringComparison.Ordinal));
+        Assert.Contains("highest value", (await ours.FailsAsync("select pg_catalog.setval('public.s', 5, true)")).MessageText);
+    }
+
     private static string Define(Random random)
     {
         var (name, other, n) = ("abc"[random.Next(3)], "abc"[random.Next(3)], random.Next(100));
