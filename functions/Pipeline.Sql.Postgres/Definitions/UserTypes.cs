@@ -85,6 +85,7 @@ internal sealed class UserTypes(ISqlCatalog catalog, PostgresTranslator translat
 
     private async Task<string> ReadDomainAsync(TokenCursor tokens, CancellationToken ct)
     {
+        SqlNesting.EnsureStack();
         tokens.Accept("as");
         var definition = tokens.Text(tokens.Index, tokens.Count);
         if (await FindAsync(TypeParser.Parse(tokens), ct) is not null)
