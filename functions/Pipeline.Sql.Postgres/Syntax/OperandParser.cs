@@ -85,8 +85,9 @@ internal sealed class OperandParser(TokenCursor tokens, ExpressionParser express
     {
         if (!tokens.At("(")) return new FieldAccess(operand, name);
         var call = expressions.Calls.ParsePlain(name);
-        return operand is ColumnRef { Parts: ["public"] }
-            ? call with { IsInPublic = true } : call with { Arguments = [operand, .. call.Arguments] };
+        var isInPublic = operand is ColumnRef { Parts: ["public"] };
+        call = isInPublic ? call with { IsInPublic = true } : call with { Arguments = [operand, .. call.Arguments] };
+        return call;
     }
 
     private Star Star(string? relation)

@@ -28,6 +28,8 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
         for (var round = 0; round < TestTier.Count(4, 60); round++)
         {
             await CompareAsync(postgres.Connection, writer, $"{Write(random)}; {Write(random)}");
+            // After a TRUNCATE in the transaction, PostgreSQL would make its reader wait.
+            var committed = await theirReader.TextAsync(Read);
             await CompareAsync(postgres.Connection, writer, "begin; savepoint s");
             for (var step = 0; step < 5; step++)
             {
@@ -37,7 +39,7 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
                 await CompareAsync(postgres.Connection, writer, Read);
             }
 
-            await CompareAsync(theirReader, reader, Read);
+            Assert.Equal(committed, await reader.TextAsync(Read));
             await CompareAsync(postgres.Connection, writer, random.Next(3) == 0 ? "rollback" : "commit");
             await CompareAsync(theirReader, reader, Read);
         }
