@@ -38,10 +38,10 @@ public sealed class GridEngine
     /// <summary>Opens the job and splits its input into work units.</summary>
     public async Task<GridShape> SplitAsync(JobRun run, CancellationToken cancellationToken)
     {
-        var spec = await ReadSpecAsync(run.JobId, cancellationToken);
+        var spec = await _splitter.ChooseVersionAsync(await ReadSpecAsync(run.JobId, cancellationToken), cancellationToken);
         var setup = new JobSetup(run.JobId, run.Run, spec.Project, new ApplicationVersion(spec.Application.Name, spec.Application.Version), spec.Policy, spec.Priority, spec.Seed ?? BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))));
         await _shards.ExecuteAsync((t, _, _) => JobCommands.OpenJob(t, setup), cancellationToken);
-        return await _splitter.SplitAsync(run, spec, cancellationToken);
+        return await _splitter.SplitAsync(run, spec, cancellationToken) with { MaxFailedUnits = spec.MaxFailedUnits };
     }
 
     /// <summary>Ends results whose deadline has passed, registers the next units, and tells what is to be done.</summary>
@@ -58,7 +58,7 @@ public sealed class GridEngine
         var ready = views.SelectMany(v => v!.Ready).Order().ToList();
         // Full parts, and what is left when all units have been decided. What waits for its part takes the place of units that could be sent:
         // never more than half of all.
-        var isLast = tally.Assimilated + ready.Count == shape.Units;
+        var isLast = tally.Assimilated + ready.Count == shape.Units || tally.Failed > shape.MaxFailedUnits;
         var assimilate = ready.Count >= Math.Min(_settings.UnitsPerFile, Math.Max(1, _settings.LiveUnits / 2)) || isLast ? ready.Take(_settings.UnitsPerFile).ToList() : [];
         var validate = views.SelectMany(v => v!.Validate).Order().Take(UnitsToValidate).ToList();
         var standstill = tally.InProgress + validate.Count + assimilate.Count == 0 ? views.Select(v => v!.Standstill).FirstOrDefault(reason => reason is not null) : null;

@@ -48,6 +48,12 @@ public static class GridOrchestrator
                     throw progress.Fail(lost);
                 // At the first look, volunteers have not had the time to ask.
                 progress.Show(state.Shape, step.Counts, job.State is null && steps == 0 ? null : step.Standstill);
+                // Only the units that are assimilated tell their reasons.
+                if (step.Counts.Failed > state.Shape.MaxFailedUnits && state.Failures.Count > 0)
+                {
+                    var advice = $"The spec allows {state.Shape.MaxFailedUnits}. Fix the cause, or raise maxFailedUnits.";
+                    throw progress.Fail(new JobError(DescribeFailures(state, step.Counts), "compute", state.Failures[0], advice));
+                }
                 if (step.Finished)
                     return await FinishAsync(context, state, step.Counts, progress);
                 doing = "validate";
@@ -119,9 +125,17 @@ public static class GridOrchestrator
                 $"All {counts.Units:N0} work units failed.{(state.Reason is null ? "" : $" One failed with: {state.Reason}")}", "compute", state.Failures.Count > 0 ? state.Failures[0] : null, "See the list for the reasons: hosts failed, disagreed, or did not respond."));
         }
         await CloseAsync(context, state);
-        return new JobOutput(
+        var output = new JobOutput(
             state.Columns, JobFiles.Results, state.Files, state.FileCount, state.Rows, state.Bytes, GridProgress.Statistics(counts), state.Failures.Count > 0 ? state.Failures : null);
+        return counts.Failed == 0 ? output : output with
+        {
+            Warnings = [$"Warning: {DescribeFailures(state, counts)}", "Their rows are missing. To fail instead, set maxFailedUnits."],
+        };
     }
+
+    private static string DescribeFailures(GridJobState state, Tally counts) =>
+        $"{counts.Failed:N0} of {state.Shape.Units:N0} work units failed. "
+        + (state.Reason is null ? "Their hosts disagreed, or did not respond." : $"One failed with: {state.Reason}");
 
     private static Task CloseAsync(TaskOrchestrationContext context, GridJobState? state) =>
         state is null ? Task.CompletedTask : context.CallActivityAsync(nameof(GridActivities.CloseGrid), state.Run, Retries);

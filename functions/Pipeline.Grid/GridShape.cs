@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Grid;
@@ -6,4 +7,9 @@ namespace Pipeline.Grid;
 /// <param name="Units">Work units.</param>
 /// <param name="Pages">Pages that they are registered in.</param>
 /// <param name="Error">Why there are none.</param>
-public sealed record GridShape(int Units, int Pages, JobError? Error = null);
+public sealed record GridShape(int Units, int Pages, JobError? Error = null)
+{
+    /// <summary>How many units may fail before the job does; null for all but one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? MaxFailedUnits { get; init; }
+}

@@ -16,7 +16,9 @@ public static class GridApplications
         .AddSingleton<IGridApplication>(provider =>
             new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.FilesVersion })
         .AddSingleton<IGridApplication>(provider =>
-            new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.OutputsVersion });
+            new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.OutputsVersion })
+        .AddSingleton<IGridApplication>(provider =>
+            new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.ClockVersion });
 
     /// <summary>The same applications, for a program without services.</summary>
     internal static IGridApplication[] BuiltIn(IModuleSandbox sandbox) =>
@@ -26,5 +28,6 @@ public static class GridApplications
         new ModuleApplication(sandbox),
         new ModuleApplication(sandbox) { Version = ModuleApplication.FilesVersion },
         new ModuleApplication(sandbox) { Version = ModuleApplication.OutputsVersion },
+        new ModuleApplication(sandbox) { Version = ModuleApplication.ClockVersion },
     ];
 }

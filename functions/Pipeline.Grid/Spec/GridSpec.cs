@@ -18,6 +18,12 @@ public sealed record GridSpec(
     /// <summary>The project of a spec that names none.</summary>
     public const string DefaultProject = "default";
 
+    /// <summary>How many units may fail before the job does; null for all but one.</summary>
+    internal int? MaxFailedUnits { get; init; }
+
+    /// <summary>The version of the application that the spec asks for; null for the latest.</summary>
+    internal int? Version { get; init; }
+
     internal sealed class Fields(SpecTable table, IReadOnlyCollection<IGridApplication> applications)
     {
         public readonly SpecField<string?> Project = table.Text("project",
@@ -29,6 +35,8 @@ public sealed record GridSpec(
             "The input, a dataset or a file, unless the parameters provide it.", shorthand: "dataset");
         public readonly UnitPolicy.Fields Policy = new(table);
         public readonly UnitBounds.Fields Bounds = new(table);
+        public readonly SpecField<int?> MaxFailedUnits = table.Integer("maxFailedUnits", 0, int.MaxValue,
+            "The job fails if more work units do. By default it completes with a warning, unless all fail.");
         public readonly SpecField<long?> Seed = table.Integer("seed", 0, long.MaxValue,
             "Random seed of spot checks; secret by default. Volunteers who know it can predict which work units are not checked.");
     }
@@ -60,12 +68,21 @@ public sealed record GridSpec(
         var project = reader.Read(fields.Project) ?? DefaultProject;
         if (JobId.Fault(project) is not null)
             reader.Fault("project", "A project name must contain only letters, digits, '-' and '_', and start with a letter or a digit.");
-        var application = FindApplication(reader, reader.Read(fields.Application), reader.Read(fields.Version), applications);
+        var (name, version) = (reader.Read(fields.Application), reader.Read(fields.Version));
+        var application = FindApplication(reader, name, version, applications);
+        var maxFailedUnits = reader.Read(fields.MaxFailedUnits);
         var source = ReadSource(reader, reader.Read(fields.Input), faults);
         var (priority, policy, bounds, seed) = (spec.Priority ?? 0, fields.Policy.Read(reader), fields.Bounds.Read(reader), reader.Read(fields.Seed));
         application?.Check(source, faults);
         reader.End();
-        return faults.Count == 0 ? new GridSpec(project, application!.For(source), source, policy with { FailuresMayAgree = application.FailsAlike }, bounds, priority, seed) : throw new SpecException(faults);
+        if (faults.Count > 0)
+            throw new SpecException(faults);
+        policy = policy with { FailuresMayAgree = application!.FailsAlike };
+        return new GridSpec(project, application.For(source), source, policy, bounds, priority, seed)
+        {
+            MaxFailedUnits = maxFailedUnits,
+            Version = version,
+        };
     }
 
     private static IGridApplication? FindApplication(SpecReader reader, string? name, int? version, IReadOnlyCollection<IGridApplication> applications)

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Pipeline.Grid.Applications;
+using Pipeline.Grid.Applications.Modules;
 using Pipeline.Grid.Spec;
 using Pipeline.Grid.Units;
 using Pipeline.Grid.Wire;
@@ -18,6 +19,11 @@ internal sealed class Splitter(IObjectStore store, UnitPages pages)
     private const int UnitsPerPage = 250;
     private const int WritesAtOnce = 16;
     private const long MaxInputBytes = 64L << 20;
+
+    /// <summary>The spec with the version of <c>wasm</c> that its module needs, unless it asks for an earlier one.</summary>
+    public async Task<GridSpec> ChooseVersionAsync(GridSpec spec, CancellationToken ct) =>
+        spec is { Application: ModuleApplication module, Version: null or >= ModuleApplication.ClockVersion }
+            ? spec with { Application = await module.ForNewJobAsync(spec.Source, store, ct) } : spec;
 
     /// <summary>Splits the input of a job. Done twice, it writes the same.</summary>
     /// <exception cref="InvalidDataException">The input is not what the application reads.</exception>

@@ -33,6 +33,7 @@ internal sealed partial class ModuleRun : IGridComputation
     {
         (_engine, _compile, _unit, _payload) = (engine, compile, unit, payload);
         _calls = new WasiCalls([unit.Module[(unit.Module.LastIndexOf('/') + 1)..], .. unit.Arguments], unit.Input, payload.UnitName, payload.MaxResultBytes);
+        _calls.Advance(unit.ClockOffset);
         (_calls.Saved, _worked) = (saved, saved?.Worked ?? default);
         _thread = new Thread(Run, ThreadStackBytes) { IsBackground = true, Name = "WebAssembly" };
     }

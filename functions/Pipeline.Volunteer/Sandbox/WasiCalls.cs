@@ -50,6 +50,9 @@ internal sealed partial class WasiCalls(IReadOnlyList<string> arguments, ReadOnl
     public string LastWords => $"{_words}{_line}".Trim() is { Length: > 0 } words
         ? $" Last output: {new string([.. words.Select(c => char.IsControl(c) ? ' ' : c)])}" : "";
 
+    /// <summary>Sets the clock ahead, so that a seed from it differs between units.</summary>
+    public void Advance(long nanoseconds) => _clock += nanoseconds;
+
     /// <summary>Gives a module what it asks for.</summary>
     public void Define(Linker linker, Module module)
     {

@@ -13,7 +13,7 @@ internal static class NearbyData
     public static async Task<SpecFile> UploadMissingAsync(CliContext context, PipelineClient client, SpecFile spec)
     {
         await UploadDataAsync(context, client, spec);
-        return await new Programs.SnapshotUploader(context, client).UploadAsync(spec);
+        return await new Programs.SnapshotUploader(context, client).UploadAsync(DeletedInputs.Exclude(context, spec));
     }
 
     /// <summary>The same without the snapshot.</summary>

@@ -47,6 +47,14 @@ internal sealed class UploadReceipts(CliContext context)
 
     public void SaveETag(string dataset, LocalDataset.DataFile file, string etag) => Write($"{dataset}/{file.Path}", file.FullPath, etag);
 
+    /// <summary>Records the names of a grid job's input files, and returns all that the local folder has ever had.</summary>
+    public List<string> AddInputs(string folder, string source, IEnumerable<string> names)
+    {
+        var all = (Read($"{folder}/", source) ?? "").Split('\0', StringSplitOptions.RemoveEmptyEntries).Union(names).ToList();
+        Write($"{folder}/", source, string.Join('\0', all));
+        return all;
+    }
+
     public void Delete(string dataset, string source)
     {
         if (PathOf(dataset, source) is { } path && File.Exists(path)) PortableFile.Delete(path);

@@ -29,6 +29,15 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     /// <summary>The version that returns files.</summary>
     public const int OutputsVersion = 3;
 
+    /// <summary>The version whose clock starts at another time for each unit. Only modules that read the clock need it.</summary>
+    public const int ClockVersion = 4;
+
+    // Both the seconds and their fractions differ. The clock of the millionth unit starts before 2038.
+    private const long ClockNanosecondsPerUnit = 1_009_001_001_000;
+
+    // A module's imports follow its types, at its start.
+    private const int ImportBytes = 1 << 20;
+
     private IReadOnlyList<ModuleColumn> Columns { get; init; } = [ModuleColumn.Line];
 
     /// <inheritdoc/>
@@ -55,6 +64,15 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         var parameters = ModuleParameters.Read(source, []);
         var version = parameters.Files is null ? 1 : parameters.Files.Outputs is null ? FilesVersion : OutputsVersion;
         return new ModuleApplication(sandbox) { Columns = parameters.Columns, Version = version };
+    }
+
+    /// <summary>The version that splits a new job.</summary>
+    public async Task<ModuleApplication> ForNewJobAsync(GridSource source, IObjectStore store, CancellationToken ct)
+    {
+        var module = ModuleParameters.Read(source, []).Module;
+        var start = new byte[Math.Min(ImportBytes, await CheckModuleAsync(store, module, ct))];
+        await store.ReadRangeAsync(DatasetFolders.Container, module, 0, start, null, ct);
+        return start.AsSpan().IndexOf("clock_time_get"u8) < 0 ? this : new ModuleApplication(sandbox) { Version = ClockVersion };
     }
 
     /// <inheritdoc/>
@@ -85,11 +103,12 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         };
         var number = 0;
         var units = parameters.Folder is { } folder
-            ? FolderAsync(folder, unit, shared, store, ct)
+            ? FolderAsync(folder, unit, [.. shared, .. parameters.Exclude.Select(name => $"{folder}/{name}")], store, ct)
             : InputsAsync(source, parameters, store, ct).Select(input => (Suffix: "", Unit: unit with { Input = input }));
         await foreach (var (suffix, next) in units)
         {
-            var (name, bytes) = (string.Create(CultureInfo.InvariantCulture, $"u{number++:D6}{suffix}"), next.Write());
+            var bytes = (next with { ClockOffset = Version == ClockVersion ? number * ClockNanosecondsPerUnit : 0 }).Write();
+            var name = string.Create(CultureInfo.InvariantCulture, $"u{number++:D6}{suffix}");
             yield return new UnitDraft(name, bytes, shared, UsualFlops, UsualMemory, disk + 2L * bytes.Length);
         }
     }
@@ -122,10 +141,10 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
 
     // A unit's name ends in its file's path, so that the rows of the result say where they come from.
     private static async IAsyncEnumerable<(string Suffix, ModuleUnit Unit)> FolderAsync(
-        string folder, ModuleUnit unit, List<string> shared, IObjectStore store, [EnumeratorCancellation] CancellationToken ct)
+        string folder, ModuleUnit unit, HashSet<string> excluded, IObjectStore store, [EnumeratorCancellation] CancellationToken ct)
     {
         var files = await store.ListAsync(DatasetFolders.Container, folder + "/", ct)
-            .Where(file => !DatasetFolders.IsHiddenFile(file.Path) && !shared.Contains(file.Path))
+            .Where(file => !DatasetFolders.IsHiddenFile(file.Path) && !excluded.Contains(file.Path))
             .OrderBy(file => file.Path, StringComparer.Ordinal).ToListAsync(ct);
         if (files.Count == 0)
             throw new InvalidDataException($"There are no files in the folder '{folder}' of '{DatasetFolders.Container}'. Upload them.");

@@ -14,6 +14,9 @@ internal sealed record ModuleParameters(
     /// <summary>Records begin with a line such as <c>&gt;name</c>.</summary>
     public const string Fasta = "fasta";
 
+    /// <summary>The files in <see cref="Folder"/> that are no work units.</summary>
+    public IReadOnlyList<string> Exclude { get; init; } = [];
+
     /// <summary>The module's files; null if it gets none.</summary>
     public ModuleFiles? Files { get; init; }
 
@@ -43,6 +46,8 @@ internal sealed record ModuleParameters(
 
         public static readonly SpecField<string?> Folder = Table.Text("folder",
             "A folder in the datasets container, instead of an input: each file is a work unit.", maxLength: ObjectName.MaxPathLength);
+        public static readonly SpecField<IReadOnlyList<string>> Exclude = Table.Texts("exclude",
+            "Paths within that folder that are no work units.", 100_000);
         public static readonly SpecField<IReadOnlyList<string>> Files = Table.Texts("files",
             "Files in the datasets container that every work unit can read, by their names.", ModuleFiles.MaxShared);
         public static readonly SpecField<bool> Scratch = Table.Flag("scratch", false,
@@ -67,6 +72,7 @@ internal sealed record ModuleParameters(
         {
             Files = ModuleFiles.Read(spec, found),
             Folder = spec.Read(Fields.Folder)?.TrimEnd('/'),
+            Exclude = spec.Read(Fields.Exclude),
         };
         GridSpec.Check(parameters.Folder, "/parameters/folder", ObjectName.CheckPath, found);
         if (parameters.Arguments.Any(argument => argument.Contains('\0', StringComparison.Ordinal)))

@@ -9,6 +9,10 @@ namespace Pipeline.Grid.Applications.Modules;
 /// <param name="Seconds">How long it may run.</param>
 internal sealed record ModuleUnit(string Module, IReadOnlyList<string> Arguments, IReadOnlyList<ModuleColumn> Columns, double Seconds)
 {
+    /// <summary>The nanoseconds by which its clock is ahead. Left out if 0, as older clients refuse unknown fields.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ClockOffset { get; init; }
+
     /// <summary>Standard input.</summary>
     [JsonIgnore]
     public ReadOnlyMemory<byte> Input { get; init; }

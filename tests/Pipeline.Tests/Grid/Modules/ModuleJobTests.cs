@@ -42,6 +42,43 @@ public sealed class ModuleJobTests : IDisposable
     }
 
     [Fact]
+    public async Task Run_UnitsWithTheirOwnClocks_ShowsFailures_LimitsThem_AndLeavesOutDeletedInputs()
+    {
+        // Writes the last bits of the clock's seconds as a letter, and fails if its input starts with x.
+        var module = Modules.File(_folder.Path, """
+            (import "wasi_snapshot_preview1" "clock_time_get" (func $time (param i32 i64 i32) (result i32)))
+            (import "wasi_snapshot_preview1" "fd_read" (func $read (param i32 i32 i32 i32) (result i32)))
+            (import "wasi_snapshot_preview1" "fd_write" (func $write (param i32 i32 i32 i32) (result i32)))
+            (func (export "_start")
+              (i32.store (i32.const 0) (i32.const 100))
+              (i32.store (i32.const 4) (i32.const 1))
+              (drop (call $read (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 8)))
+              (if (i32.eq (i32.load8_u (i32.const 100)) (i32.const 120)) (then unreachable))
+              (drop (call $time (i32.const 0) (i64.const 0) (i32.const 200)))
+              (i64.store8 (i32.const 100)
+                (i64.add (i64.const 65) (i64.and (i64.div_u (i64.load (i32.const 200)) (i64.const 1000000000)) (i64.const 15))))
+              (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8))))
+            """);
+        Directory.CreateDirectory(_folder["data", "work", "in"]);
+        File.Move(module, _folder["data", "work", "m.wasm"]);
+        foreach (var name in (string[])["a.txt", "b.txt", "x.txt"]) await File.WriteAllTextAsync(_folder["data", "work", "in", name], name);
+        const string Fields = """
+            "kind": "grid", "name": "g", "application": "wasm", "parameters": { "module": "work/m.wasm", "folder": "work/in" }
+            """;
+
+        var partial = await RunAsync($$"""{ {{Fields}} }""");
+        var limited = await RunAsync($$"""{ {{Fields}}, "maxFailedUnits": 0 }""");
+        File.Delete(_folder["data", "work", "in", "x.txt"]);
+        var clean = await RunAsync($$"""{ {{Fields}}, "maxFailedUnits": 0 }""");
+
+        Assert.Equal([ExitCode.Ok, ExitCode.JobFailed, ExitCode.Ok], [partial.ExitCode, limited.ExitCode, clean.ExitCode]);
+        Assert.All([partial, limited], run => Assert.Contains("1 of 3 work units failed. One failed with: The module trapped", run.Error));
+        Assert.Contains("deleted here: x.txt", clean.Error);
+        using var result = JsonDocument.Parse(clean.Out);
+        Assert.Equal(2, result.RootElement.GetProperty("rows").EnumerateArray().DistinctBy(row => row[1].GetString()).Count());
+    }
+
+    [Fact]
     public async Task Run_AFolderAndASharedFile_GivesAUnitPerFile()
     {
         Directory.CreateDirectory(_folder["data", "work", "in", "deep"]);

@@ -8,7 +8,7 @@ import { dag } from "../parts/dag.js";
 import { logLines, timeline } from "../parts/job-log.js";
 import { json, pretty } from "../parts/json.js";
 import { memberTasks } from "../parts/member-tasks.js";
-import { driftCard } from "../parts/model-quality.js";
+import { driftCard, warningBox } from "../parts/model-quality.js";
 import { ofJob, resultBody } from "../parts/result.js";
 import { elapsed, share, tone } from "./jobs.js";
 
@@ -102,10 +102,11 @@ export default async (root, context, { id }) => {
       h("div", { class: "stack" },
         known.failure && fault(known.failure),
         job.error && h("div", { class: "fault", role: "alert" }, h("strong", {}, job.error.message), job.error.task && h("p", {}, "Task ", h("code", {}, job.error.task)), job.error.blob && h("p", {}, "Object ", h("code", {}, job.error.blob)), job.error.advice && h("p", {}, h("b", {}, "What to do: "), job.error.advice)),
+        job.kind === "grid" && warningBox(job.output?.warnings),
         h("section", { class: "card", "aria-label": "Progress" },
           h("div", { class: "body stack" }, figures(job), bar(share(job), tone(job)),
             !hasTrained(job) && job.progress?.note && h("p", { class: "hint" }, job.progress.note))),
-        job.output?.warnings && card(job.kind === "evaluation" ? "Notes" : "Warnings", null,
+        job.kind !== "grid" && job.output?.warnings && card(job.kind === "evaluation" ? "Notes" : "Warnings", null,
           h("div", { class: "body" }, h("ul", { class: "hint" }, job.output.warnings.map(warning => h("li", {}, warning))))),
         driftCard(job.output?.drift),
         known.panel?.nodes(job),
