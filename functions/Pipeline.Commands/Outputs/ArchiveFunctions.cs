@@ -30,6 +30,7 @@ public sealed class ArchiveFunctions(JobService jobs, IObjectStore store)
         var results = await ReadResultsAsync(run, cancellationToken);
         var tasks = results.Select(result => new ArchivedTask(result.Task, result.Exit.Error is not null, result.Exit.Code,
             job.Status == JobStatus.Completed ? result.Archive : result.Fallback ?? result.Archive));
+        tasks = tasks.Concat((await UncommittedRows.FindAsync(store, job, cancellationToken))?.Tasks ?? []);
         var leftCount = results.Sum(result => (long)result.LeftBehindCount);
         var left = leftCount == 0 ? null : NameList.Format([.. results.SelectMany(result => result.LeftBehind).Distinct()], leftCount);
         var checkpoint = await ListCheckpointAsync(run, cancellationToken);
@@ -49,7 +50,9 @@ public sealed class ArchiveFunctions(JobService jobs, IObjectStore store)
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
-        await jobs.GetAsync(client, id, CommandSpec.Kind, cancellationToken);
+        var job = await jobs.GetAsync(client, id, CommandSpec.Kind, cancellationToken);
+        if (file == UncommittedRows.Archive && await UncommittedRows.FindAsync(store, job, cancellationToken) is { } rows)
+            return rows;
         var blob = await FindAsync(id, file, cancellationToken) ?? throw new NotFoundException($"Job '{id}' has no archive '{file}'.");
         return new FileStreamResult(await store.OpenReadAsync(blob.Container, blob.Path, cancellationToken), "application/octet-stream");
     }
@@ -74,7 +77,7 @@ public sealed class ArchiveFunctions(JobService jobs, IObjectStore store)
 }
 
 /// <summary>The files of a command job.</summary>
-/// <param name="Tasks">The tasks, or the hosts of a gang, that have ended.</param>
+/// <param name="Tasks">The tasks, or the hosts of a gang, that have ended; after a failed commit, again with their rows.</param>
 /// <param name="Checkpoint">The tar files of an unfinished gang's last checkpoint, in the order in which to extract them.</param>
 /// <param name="LeftBehind">Names some files that were written but not stored; absent if there are none.</param>
 /// <param name="IsStopping">Whether tasks of a cancelled job have yet to store their files.</param>

@@ -86,6 +86,30 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    public async Task Exec_ALocalSweep_NamesTheVariablesThatItLeavesOut()
+    {
+        var run = await CliRun.OfAsync(
+            environment => environment with { WorkingFolder = _bed["."], VariableNames = () => ["PATH", "RATE", "SEED", "TERM"] },
+            ["exec", "--root", _bed["root"], "--each-value", "n=1,2", "--env", "RATE=1", "--", "true"]);
+
+        Assert.Equal(ExitCode.Ok, run.ExitCode);
+        Assert.Contains("--in-place: SEED\n", run.Error, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task Exec_WhoseCommitFails_KeepsTheRowsForDownload()
+    {
+        await _bed.RunAsync("query", "create table positive (name text, n bigint check (n > 0))");
+
+        var run = await _bed.TryAsync("exec", "--each-value", "n=0,7", "--rows", "out/{n}.csv", "--into", "positive", "--mode", "append",
+            "--", "sh", "-c", "mkdir -p out; printf 'name,n\\nx,{n}\\n' > out/{n}.csv");
+
+        Assert.Equal(ExitCode.JobFailed, run.ExitCode);
+        await _bed.RunAsync("upload", "out", "rescued");
+        Assert.Equal(["x,0", "x,7"], await _bed.RowsAsync("query", "select name, n from rescued order by n"));
+    }
+
+    [SkippableFact]
     public async Task Exec_EachPartitionOfAChangedTable_SeesItsCurrentRowsAndColumns()
     {
         await _bed.RunAsync("query", "create table sales partitioned by (shop) as select i % 3 as shop, i as id from range(30) r(i)");

@@ -53,7 +53,10 @@ internal sealed class ExecCommand : Verb
         // The folder's app may be a member of a cluster.
         if (!settings.AcceptsPasses)
             document = _options.Read(parsed, folder, isLocal: false);
-        new PlatformCheck(settings).CheckJobs(SnapshotUploader.Read(SpecOf(document, folder)));
+        var jobs = SnapshotUploader.Read(SpecOf(document, folder));
+        new PlatformCheck(settings).CheckJobs(jobs);
+        if (settings.AcceptsPasses && context.Settings.Url is null && jobs is [var command])
+            LeftOutVariables.Note(context, command, app.InProcess);
         if (parsed.GetValue(_resume))
             await ResumeAsync(context, app.Client, document, settings.User);
         var id = JobId.New(context.Time.GetUtcNow());
