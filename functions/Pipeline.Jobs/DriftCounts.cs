@@ -20,6 +20,7 @@ internal sealed record DriftCounts(long Rows, IReadOnlyList<DriftCount> Counts)
     public const string OutOfRange = "out-of-range";
     public const string Extreme = "extreme";
     public const string Invalid = "invalid";
+    public const string Distribution = "distribution";
 
     public const double DefaultTolerance = 0.05;
 
@@ -34,11 +35,15 @@ internal sealed record DriftCounts(long Rows, IReadOnlyList<DriftCount> Counts)
 
     public static DriftCounts Empty { get; } = new(0, []);
 
+    /// <summary>The distributions of features and predictions; none for a model that has stored none.</summary>
+    public IReadOnlyList<DriftHistogram> Histograms { get => field ?? []; init; }
+
     public DriftCounts Add(DriftCounts other)
     {
         var sums = Counts.Concat(other.Counts).GroupBy(count => (count.Column, count.Kind))
             .Select(same => same.First() with { Rows = same.Sum(count => count.Rows) });
-        return new DriftCounts(Rows + other.Rows, [.. sums]);
+        var histograms = Histograms.Concat(other.Histograms).GroupBy(one => one.Column).Select(same => same.Aggregate((a, b) => a.Add(b)));
+        return new DriftCounts(Rows + other.Rows, [.. sums]) { Histograms = [.. histograms] };
     }
 
     /// <summary>The shares by column: first those with a warning, then by their increase.</summary>
@@ -52,7 +57,11 @@ internal sealed record DriftCounts(long Rows, IReadOnlyList<DriftCount> Counts)
             Share = ShareOf(count),
             TrainingShare = count.TrainingShare,
             Warning = HasDrifted(count, tolerance) ? Describe(count) : null,
-        });
+        }).ToList();
+        // Unusual values tell more than the shift that they cause.
+        var warned = entries.Where(entry => entry.Warning is not null).Select(entry => entry.Column).ToHashSet();
+        entries.AddRange(Histograms.Where(one => !warned.Contains(one.Column)).Select(one => one.FindShift(tolerance, SignificanceLevel))
+            .OfType<ColumnDrift>());
         return
         [
             .. entries.Where(entry => entry.Kind != Extreme || entry.Warning is not null)

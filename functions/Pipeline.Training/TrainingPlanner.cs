@@ -14,6 +14,9 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
     // Numbers of a batch that a worker looks at in one go: a gigabyte.
     private const long MostInputs = 1 << 28;
 
+    /// <summary>Plans validation by time or by group.</summary>
+    internal HoldOutPlanner? HoldOuts { get; init; }
+
     /// <summary>Plans a job.</summary>
     /// <exception cref="SpecException">The spec does not fit the datasets, or the network does not fit together.</exception>
     public async Task<TrainingPlan> PlanAsync(TrainingSpec spec, CancellationToken cancellationToken)
@@ -41,6 +44,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         var (_, validationSource, validation) = spec.Data.ValidationDataset is { } other
             ? await OpenAsync(spec, other, "/data/validation/dataset", null, faults, warnings: null, cancellationToken)
             : (spec, null, []);
+        if (faults.Count == 0 && spec.Data.HoldOut is { } holdOut)
+            spec = spec with { Data = spec.Data with { ValidationWhere = await HoldOuts!.PlanAsync(spec, holdOut, cancellationToken) } };
         if (source is not null && spec.Data.ValidationWhere is not null)
         {
             validationSource = await sources.SplitAsync(source, spec.Data, forValidation: true, null, cancellationToken);

@@ -26,7 +26,13 @@ public static class TrainingServices
             .AddSingleton<EvaluationScorer>()
             .AddSingleton<EvaluationCommitter>()
             .AddSingleton<IModelFiles, OnnxModelFiles>()
-            .AddSingleton<TrainingPlanner>()
+            .AddSingleton<HoldOutPlanner>()
+            .AddSingleton(provider => new TrainingPlanner(
+                provider.GetRequiredService<DatasetCatalog>(), provider.GetRequiredService<SampleSourceBuilder>(),
+                provider.GetRequiredService<PretrainedModels>(), provider.GetRequiredService<TrainingPrograms>())
+            {
+                HoldOuts = provider.GetRequiredService<HoldOutPlanner>(),
+            })
             .AddSingleton<SampleSourceBuilder>()
             .AddSingleton<SamplePreparer>()
             .AddSingleton<SampleStore>()

@@ -3,10 +3,10 @@ namespace Pipeline.Jobs;
 /// <summary>How often a model's input had one kind of unusual value in the scored rows, and in its training rows.</summary>
 public sealed class ColumnDrift
 {
-    /// <summary>The column or expression; empty for the kind <c>invalid</c>.</summary>
+    /// <summary>The column or expression, or <c>(prediction)</c>; empty for the kind <c>invalid</c>.</summary>
     public required string Column { get; init; }
 
-    /// <summary>One of <c>missing</c>, <c>unseen</c>, <c>out-of-range</c>, <c>extreme</c> and <c>invalid</c>.</summary>
+    /// <summary><c>missing</c>, <c>unseen</c>, <c>out-of-range</c>, <c>extreme</c>, <c>distribution</c> or <c>invalid</c>.</summary>
     public required string Kind { get; init; }
 
     /// <summary>The number of scored rows with such a value.</summary>

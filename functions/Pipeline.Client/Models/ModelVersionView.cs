@@ -31,4 +31,10 @@ public sealed record ModelVersionView(
 
     /// <summary>The metric of <see cref="Importance"/>.</summary>
     public string? ImportanceMetric { get; init; }
+
+    /// <summary>How it does on later rows, on new groups or in cross-validation; null if none of those was measured.</summary>
+    public IReadOnlyList<ModelScore>? Scores { get; init; }
+
+    /// <summary>Its latest evaluations, newest first; null if it has none, and in a list of models.</summary>
+    public IReadOnlyList<ModelEvaluation>? Evaluations { get; init; }
 }

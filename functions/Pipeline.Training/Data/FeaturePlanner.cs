@@ -63,6 +63,9 @@ internal sealed class FeaturePlanner(SampleSourceBuilder sources, TableSchema ta
             faults.Add(new SpecFault($"/data/exclude/{index}",
                 $"Dataset '{data.Dataset}' has no column '{name}'.{NearestName.Hint(name, names)}"));
         }
+        // The name of a group says nothing about other groups.
+        if (data.HoldOut is { By: HoldOutSpec.Group } holdOut)
+            exclude = [.. exclude, Bare(holdOut.Column)];
         var features = table.Columns.ExceptBy(exclude.Concat(ofLabel), c => c.Name, s_names).SelectMany(Of).ToList();
         if (features.Count is > 0 and <= DataSpec.MaxFeatures)
             return features;

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Json;
@@ -35,8 +36,9 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         return report;
     }
 
-    // The samples of a file's rows, in their order.
-    private async Task<Samples> ReadAsync(SampleSource source, DataSpec data, DataFile file, List<string>? keys, Dictionary<double, string> names, CancellationToken cancellationToken)
+    /// <summary>Runs a source's query over some row groups.</summary>
+    internal async Task<T> QueryAsync<T>(
+        SampleSource source, DataFile file, Func<DbDataReader, T> read, CancellationToken cancellationToken)
     {
         using var folder = TaskFolder.Create();
         var slice = new ParquetSlice(DatasetFolders.Container, file.Path, file.ETag, source.Stored(), file.RowGroups) { Deletes = file.Deletes };
@@ -44,15 +46,21 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path }, time);
         session.AddTable(source.ReadSchema(), [local.ToFile(source.PartitionColumns, file.Partition)]);
         session.Confine();
+        var result = await session.RunAsync(source.Sql, read, cancellationToken);
+        await fetcher.EnsureUnchangedAsync(slice, local, cancellationToken);
+        return result;
+    }
+
+    // The samples of a file's rows, in their order.
+    private Task<Samples> ReadAsync(
+        SampleSource source, DataSpec data, DataFile file, List<string>? keys, Dictionary<double, string> names, CancellationToken ct)
+    {
         var row = data.ValidationWhere is not null ? "Row (among those selected for training, or for validation)"
             : data.Where is null ? "Row" : "Row (among those matching data.where)";
         var first = (data.Where ?? data.ValidationWhere) is null ? file.FirstRow : 0;
         var reader = new SampleReader(data, withLabel: true) { Names = names };
         var name = $"{DatasetFolders.Container}/{DatasetUploads.ShownName(file.Path)}";
-        var samples = await session.RunAsync(
-            source.Sql, rows => reader.Read(rows, i => $"{row} {first + i} of {name}", keys), cancellationToken);
-        await fetcher.EnsureUnchangedAsync(slice, local, cancellationToken);
-        return samples;
+        return QueryAsync(source, file, rows => reader.Read(rows, i => $"{row} {first + i} of {name}", keys), ct);
     }
 
     /// <summary>Samples on their way to their shards.</summary>

@@ -36,6 +36,18 @@ internal sealed class Samples(int width, bool isImage)
         Labels.Add(other.Labels[index]);
     }
 
+    /// <summary>The values of one feature.</summary>
+    public IEnumerable<double> Column(int feature) => Enumerable.Range(0, Count).Select(row => Numbers[(row * width) + feature]);
+
+    /// <summary>A copy of some of them.</summary>
+    public Samples Subset(IEnumerable<int> rows)
+    {
+        var subset = new Samples(width, isImage) { Strings = Strings };
+        foreach (var row in rows)
+            subset.Add(this, row);
+        return subset;
+    }
+
     /// <summary>All inputs, then all labels, little-endian.</summary>
     public byte[] ToBytes()
     {

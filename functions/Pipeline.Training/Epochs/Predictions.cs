@@ -20,6 +20,9 @@ internal sealed record Predictions(int Outputs, float[] Labels, float[] Values, 
     /// <summary>The quantity that the network gives for a sample.</summary>
     public double QuantityOf(int sample) => Origin + Values[sample];
 
+    /// <summary>The same with the true labels of the samples that they are for.</summary>
+    public Predictions WithLabelsOf(Samples samples) => this with { Labels = [.. samples.Labels.Select(label => (float)(label - Origin))] };
+
     /// <summary>The scores of a sample's classes.</summary>
     public ReadOnlySpan<float> Of(int sample) => Values.AsSpan(sample * Outputs, Outputs);
 

@@ -41,6 +41,14 @@ internal sealed class EstimatorTrainer(SampleStore samples, TrainingBlobs blobs,
         return result.Last;
     }
 
+    public static FeatureEncoder EncoderOf(TrainingSpec spec, Scaling scaling) =>
+        spec.Model.Algorithm == Algorithms.Trees ? new TreeEncoder(spec.Data) : new ScaledEncoder(spec.Data, scaling);
+
+    public static ILearner LearnerOf(TrainingSpec spec, LabelledRows training, LabelledRows validation) =>
+        spec.Model.Algorithm == Algorithms.Trees
+            ? new TreeLearner(spec, training, validation)
+            : new LinearLearner(new Objective(spec), training, validation);
+
     private async Task WriteReportsAsync(
         JobRun run, ChannelReader<EpochReport> reports, Action<EpochReport> onReport, CancellationToken cancellationToken)
     {
@@ -56,7 +64,7 @@ internal sealed class EstimatorTrainer(SampleStore samples, TrainingBlobs blobs,
     {
         var data = job.Spec.Data;
         var scaling = job.Index.Scaling;
-        FeatureEncoder encoder = job.Spec.Model.Algorithm == Algorithms.Trees ? new TreeEncoder(data) : new ScaledEncoder(data, scaling);
+        var encoder = EncoderOf(job.Spec, scaling);
         var targets = new float[shards.Sum(shard => shard.Count())];
         var inputs = new SparseMatrix((int)(targets.Length * EstimatorMemory.EntriesPerRow(data)));
         var row = 0;
@@ -78,9 +86,7 @@ internal sealed class EstimatorTrainer(SampleStore samples, TrainingBlobs blobs,
     {
         var spec = job.Spec;
         var objective = new Objective(spec);
-        using ILearner learner = spec.Model.Algorithm == Algorithms.Trees
-            ? new TreeLearner(spec, training, validation)
-            : new LinearLearner(objective, training, validation);
+        using var learner = LearnerOf(spec, training, validation);
         EpochReport? last = null;
         (LearnerState State, Predictions Predictions) best = default;
         do

@@ -29,6 +29,7 @@ internal sealed class EvaluationCommitter(
         };
         // Before the promotion, after which nothing may fail.
         var output = await WriteAsync(plan, run, comparison, statistics, ct);
+        await RecordAsync(plan, run, comparison, statistics["testRows"], ct);
         if (plan.Spec.Promote)
         {
             var decision = comparison.Decide(plan.Champion, plan.Promoted is not null, plan.Spec.MinimumChange);
@@ -115,6 +116,17 @@ internal sealed class EvaluationCommitter(
         }
 
         static string Rows(long count) => count == 1 ? "1 row" : string.Create(CultureInfo.InvariantCulture, $"{count:N0} rows");
+    }
+
+    private async Task RecordAsync(EvaluationPlan plan, JobRun run, Comparison comparison, long rows, CancellationToken ct)
+    {
+        foreach (var version in comparison.Versions)
+        {
+            var defined = plan.Metrics.Zip(version.Metrics).Where(metric => metric.Second is not null);
+            var metrics = defined.ToDictionary(metric => metric.First, metric => metric.Second!.Value);
+            var evaluation = new ModelEvaluation(run.JobId, time.GetUtcNow(), plan.Spec.Dataset, rows, metrics);
+            await new ModelEvaluations(store).AddAsync(version.Model.Name, version.Model.Version, evaluation, ct);
+        }
     }
 
     private async Task PromoteAsync(EvaluationPlan plan, JobRun run, ModelReference winner, Owner? owner, CancellationToken ct)

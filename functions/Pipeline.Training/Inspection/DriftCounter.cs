@@ -3,14 +3,16 @@ using Pipeline.Jobs;
 
 namespace Pipeline.Training;
 
-/// <summary>Counts the missing, unseen and out-of-range values of each column that a model reads.</summary>
+/// <summary>Counts the missing, unseen and out-of-range values of each column that a model reads, and the usual ones by bin.</summary>
 internal sealed class DriftCounter
 {
+    private readonly ModelDocument _model;
     private readonly DataSpec _data;
     private readonly List<Rule> _rules;
 
     private DriftCounter(ModelDocument model)
     {
+        _model = model;
         _data = model.Data;
         _rules = [.. FeatureGroup.AllOf(_data).SelectMany(group => RulesOf(model, group.Name, group.Features[0]))];
     }
@@ -18,6 +20,15 @@ internal sealed class DriftCounter
     /// <summary>Null if the model has no profile.</summary>
     public static DriftCounter? Create(ModelDocument model) => model.Profile is null ? null : new DriftCounter(model);
 
+    /// <summary>The counts of scored rows.</summary>
+    public DriftCounts Count(Samples samples, Predictions predictions)
+    {
+        var histograms = _model.Profile!.Select((profile, i) => profile.Histogram?.Compare(_data.Features[i].Column, samples.Column(i)))
+            .Append(_model.PredictionProfile?.Compare(DriftHistogram.Predictions, Histogram.ValuesOf(predictions)));
+        return Count(samples) with { Histograms = [.. histograms.OfType<DriftHistogram>().DistinctBy(one => one.Column)] };
+    }
+
+    /// <summary>The counts of rows that have no prediction.</summary>
     public DriftCounts Count(Samples samples)
     {
         var counts = new List<DriftCount>();

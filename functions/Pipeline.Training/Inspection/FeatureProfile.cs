@@ -18,6 +18,9 @@ internal sealed record FeatureProfile(double Missing, double Unseen, IReadOnlyLi
     /// </summary>
     public IReadOnlyList<IReadOnlyList<double>>? TextScores { get; init; }
 
+    /// <summary>Null if its distribution is not compared.</summary>
+    public Histogram? Histogram { get; init; }
+
     /// <summary>Profiles a feature: the shares from the counts of all training rows, the quantiles from a sample of them.</summary>
     public static FeatureProfile Measure(FeatureSpec feature, int index, IReadOnlyList<DataReport> reports, Samples sample)
     {

@@ -33,11 +33,7 @@ internal sealed record PermutationImportance(string Metric, IReadOnlyDictionary<
         Samples Shuffle(FeatureGroup group, int[] order) =>
             group.Replace(samples, (row, feature) => samples.Numbers[(order[row] * samples.Width) + feature]);
 
-        double Score(Samples rows)
-        {
-            var predictions = predict(rows);
-            return Metrics.Of(metric, predictions with { Labels = [.. rows.Labels.Select(label => (float)(label - predictions.Origin))] });
-        }
+        double Score(Samples rows) => Metrics.Of(metric, predict(rows).WithLabelsOf(rows));
     }
 
     // The AUC does not depend on the shares of the classes, so a rare class can keep its rows.
@@ -47,9 +43,6 @@ internal sealed record PermutationImportance(string Metric, IReadOnlyDictionary<
             return samples;
         var all = Enumerable.Range(0, samples.Count);
         var rows = balances ? all.GroupBy(row => samples.Labels[row]).SelectMany(members => members.Take(count / 2)) : all.Take(count);
-        var taken = new Samples(samples.Width, isImage: false) { Strings = samples.Strings };
-        foreach (var row in rows)
-            taken.Add(samples, row);
-        return taken;
+        return samples.Subset(rows);
     }
 }

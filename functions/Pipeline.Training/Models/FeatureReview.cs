@@ -40,6 +40,8 @@ internal static partial class FeatureReview
             yield return $"These features look like ids, which say nothing about new rows: {Names(ids)}. Exclude them.";
     }
 
+    public static bool HasIdName(string column) => IdName().IsMatch(column);
+
     private static string Names(List<string> columns) =>
         string.Join(", ", columns.Take(5).Select(column => $"'{column}'")) + (columns.Count > 5 ? $" and {columns.Count - 5} more" : "");
 
@@ -82,7 +84,7 @@ internal static partial class FeatureReview
         if (feature.Categories is not null)
             return isUnique && feature.Text is null;
         return !feature.Clips && distinct > 20 && sorted.TrueForAll(double.IsInteger)
-            && (IdName().IsMatch(feature.Column) || (isUnique && sorted[^1] - sorted[0] <= 1.5 * rows));
+            && (HasIdName(feature.Column) || (isUnique && sorted[^1] - sorted[0] <= 1.5 * rows));
     }
 
     [GeneratedRegex(@"(?:^|[_ ])(?i:id)$|[a-z](?:Id|ID)$")]

@@ -29,6 +29,8 @@ internal static class ModelCard
             text.Append(CultureInfo.InvariantCulture, $"| {Metrics.Title(metric)} | {Metrics.Show(metric, value)} | {baseline} |\n");
         }
         text.Append('\n');
+        foreach (var score in metrics.Scores ?? [])
+            text.Append(Describe(score)).Append(".\n\n");
         if (document.Threshold is { } threshold)
             text.Append("It predicts ").Append(threshold.Describe(document.Data.Label)).Append(".\n\n");
         foreach (var warning in metrics.Warnings ?? [])
@@ -53,6 +55,9 @@ internal static class ModelCard
         text.Append(spec.Classifies() ? "It assigns every input to one of its classes, even if none fits." : "Outside the range of the training data, its predictions are meaningless.");
         return text.Append('\n').ToString();
     }
+
+    public static string Describe(ModelScore score) =>
+        $"On {score.Rows}: {score.Metric} {Metrics.Show(score.Metric, score.Value)} ± {Metrics.Show(score.Metric, score.Spread)}";
 
     private static void AppendImportance(StringBuilder text, PermutationImportance importance)
     {

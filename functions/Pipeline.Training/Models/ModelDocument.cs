@@ -23,6 +23,10 @@ public sealed record ModelDocument(
     [JsonInclude]
     internal IReadOnlyList<FeatureProfile>? Profile { get; init; }
 
+    /// <summary>The distribution of its predictions for the validation rows; null if that is unknown.</summary>
+    [JsonInclude]
+    internal Histogram? PredictionProfile { get; init; }
+
     /// <summary>Null if the most probable class is predicted.</summary>
     [JsonInclude]
     internal DecisionThreshold? Threshold { get; init; }

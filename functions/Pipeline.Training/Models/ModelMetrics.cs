@@ -21,4 +21,8 @@ public sealed record ModelMetrics(EpochReport Final, IReadOnlyList<EpochReport> 
     /// <summary>The settings that the data or a search may have decided; null in models of earlier versions.</summary>
     [JsonInclude]
     internal IReadOnlyDictionary<string, string>? Settings { get; init; }
+
+    /// <inheritdoc cref="ModelVersionView.Scores"/>
+    [JsonInclude]
+    internal IReadOnlyList<ModelScore>? Scores { get; init; }
 }

@@ -30,8 +30,8 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
         var lineage = await LineageAsync(job, chosen, trained.Software, cancellationToken);
         var version = await ClaimAsync(job.Spec.Output, lineage, cancellationToken);
         var document = new ModelDocument(job.Spec.Output, version, job.Spec.Data, await ColumnsAsync(job, cancellationToken), job.Spec.Model, job.Spec.Loss, job.Spec.Outputs(), job.Index.Scaling);
-        var assessment = await new ModelAssessor(pictures.Samples, store).AssessAsync(job, trained, cancellationToken);
-        document = document with { Profile = assessment.Profile, Threshold = threshold };
+        var assessment = await new ModelAssessor(pictures.Samples, store).AssessAsync(job, trained, chosen.Epoch, cancellationToken);
+        document = document with { Profile = assessment.Profile, PredictionProfile = assessment.Predictions, Threshold = threshold };
         predictions = document.Decide(predictions);
         var images = await pictures.DrawAsync(job, reports, predictions, cancellationToken);
 
@@ -42,7 +42,7 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
         if (hasOnnx)
             await WriteAsync(ModelFiles.Container, folder + ModelFiles.Onnx, onnx!, cancellationToken);
         var metrics = ModelReview.Add(
-            new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)), job, predictions,
+            new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)) { Scores = assessment.Scores }, job, predictions,
             [.. LabelGuard.Warnings(job.Spec, earlier), .. assessment.Warnings]);
         metrics = metrics with { Importance = assessment.Importance, Settings = ModelSettings.Chosen(document, trained) };
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken);

@@ -28,7 +28,13 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         var model = await ViewAsync(name, await VersionsAsync(name, cancellationToken), cancellationToken);
         var versions = new List<ModelVersionView>();
         foreach (var version in model.Versions)
-            versions.Add(version with { Features = await FeaturesAsync(name, version.Version, cancellationToken) });
+        {
+            versions.Add(version with
+            {
+                Features = await FeaturesAsync(name, version.Version, cancellationToken),
+                Evaluations = await new ModelEvaluations(store).ListAsync(name, version.Version, cancellationToken),
+            });
+        }
         return model with { Versions = versions };
     }
 
@@ -147,7 +153,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
             await EnsureUnusedAsync(name, one, cancellationToken);
             if (one == versions.Keys.Max())
                 await DeletedVersions.AddAsync(store, name, one, cancellationToken);
-            await DeleteAsync(files, cancellationToken);
+            await DeleteAsync(name, one, files, cancellationToken);
             if (!isPromoted)
                 return;
         }
@@ -155,8 +161,8 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         {
             await EnsureUnusedAsync(name, null, cancellationToken);
             await DeletedVersions.AddAsync(store, name, versions.Keys.Max(), cancellationToken);
-            foreach (var files in versions.Values)
-                await DeleteAsync(files, cancellationToken);
+            foreach (var (number, files) in versions)
+                await DeleteAsync(name, number, files, cancellationToken);
         }
         await store.DeleteAsync(ModelFiles.Container, ModelFiles.Promoted(name), cancellationToken);
     }
@@ -172,10 +178,11 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     }
 
     // The document goes first: without it, what is left is no model.
-    private async Task DeleteAsync(IReadOnlyList<string> files, CancellationToken cancellationToken)
+    private async Task DeleteAsync(string name, int version, IReadOnlyList<string> files, CancellationToken cancellationToken)
     {
         foreach (var file in files.OrderByDescending(f => f.EndsWith(ModelFiles.Document, StringComparison.Ordinal)))
             await store.DeleteAsync(ModelFiles.Container, file, cancellationToken);
+        await new ModelEvaluations(store).DeleteAsync(name, version, cancellationToken);
     }
 
     private async Task<SortedDictionary<int, List<string>>> VersionsAsync(string name, CancellationToken cancellationToken)
@@ -226,6 +233,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
                 {
                     Baseline = metrics.Baseline,
                     Warnings = metrics.Warnings,
+                    Scores = metrics.Scores,
                     Label = ModelSettings.LabelOf(lineage),
                     Settings = ModelSettings.Read(lineage, metrics),
                     Importance = metrics.Importance?.Columns,

@@ -44,7 +44,7 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
         return new PredictionAnswer(document.Name, document.Version, [.. rows])
         {
             RowsOutsideRange = TrainingRange.CountOutside(document, samples),
-            Drift = DriftCounter.Create(document)?.Count(samples).Report(DriftCounts.DefaultTolerance),
+            Drift = DriftCounter.Create(document)?.Count(samples, predictions).Report(DriftCounts.DefaultTolerance),
         };
     }
 

@@ -138,9 +138,10 @@ internal sealed class ScoringSession : IDisposable
         var used = new List<bool>();
         _model.CreateReader().ReadUsable(rows, samples, used, _most, () => _driftCounter?.AddRejected(rows, rejected));
         OutsideRange += TrainingRange.CountOutside(document, samples);
+        var predictions = document.Decide(ModelRuntime.Predict(_model, samples, ct));
         if (_driftCounter is not null)
-            Drift = Drift!.Add(_driftCounter.Count(samples)).Add(_driftCounter.Count(rejected));
-        return new ScoredBatch(samples, document.Decide(ModelRuntime.Predict(_model, samples, ct)), used);
+            Drift = Drift!.Add(_driftCounter.Count(samples, predictions)).Add(_driftCounter.Count(rejected));
+        return new ScoredBatch(samples, predictions, used);
     }
 
     // Where a feature fails over some row, halves find which: the others count.

@@ -28,6 +28,10 @@ public sealed record DataSpec(
     /// <summary>A SQL condition that selects the validation rows; null for none.</summary>
     public string? ValidationWhere { get; init; }
 
+    /// <summary>The time or the group that <see cref="ValidationWhere"/> is planned from; null for neither.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal HoldOutSpec? HoldOut { get; init; }
+
     /// <summary>Whether the same fraction of each class is held out. False in jobs that earlier versions started.</summary>
     public bool Stratify { get; init; }
 
@@ -68,8 +72,12 @@ public sealed record DataSpec(
             "The fraction of rows to hold out.");
         public static readonly SpecField<string?> ValidationWhere = ValidationTable.Text("where",
             "A SQL condition: matching rows are held out, such as the latest ones of a time series.", maxLength: 10_000);
+        public static readonly SpecField<string?> ValidationTime = ValidationTable.Text("time",
+            "A column or expression of dates or numbers: the latest rows are held out, by default a fraction of 0.2.");
+        public static readonly SpecField<string?> ValidationGroup = ValidationTable.Text("group",
+            "A column or expression, such as a customer's id: whole groups are held out, by default 0.2 of the rows.");
         public static readonly SpecField<SpecReader?> Validation = Table.Section("validation", ValidationTable,
-            "Validation data: another dataset, a condition, or a fraction of the rows; 0.1 by default.", shorthand: "fraction");
+            "Validation data: another dataset, a condition, a time, a group, or a random fraction; 0.1 by default.", shorthand: "fraction");
         public static readonly SpecField<bool> Standardize = Table.Flag("standardize", true,
             "Whether to scale numeric inputs, and a numeric label, to mean 0 and standard deviation 1.");
     }
@@ -91,14 +99,17 @@ public sealed record DataSpec(
         var where = reader.Read(Fields.Where);
         string? other = null, heldOut = null;
         double? fraction = null;
+        HoldOutSpec? holdOut = null;
         if (reader.Read(Fields.Validation) is { } validation)
         {
             other = validation.Read(Fields.ValidationDataset);
             Check(other, "/data/validation/dataset", faults);
             fraction = validation.Read(Fields.ValidationFraction);
             heldOut = validation.Read(Fields.ValidationWhere);
-            if (Fields.ValidationTable.Fields.Count(field => validation.Has(field.Name)) != 1)
-                validation.Fault(null, "Set exactly one of 'dataset' (another dataset), 'where' (a condition) and 'fraction'.");
+            holdOut = HoldOutSpec.Of(validation.Read(Fields.ValidationTime), validation.Read(Fields.ValidationGroup), fraction);
+            var alternatives = Fields.ValidationTable.Fields.Where(field => holdOut is null || field.Name != "fraction");
+            if (alternatives.Count(field => validation.Has(field.Name)) != 1)
+                validation.Fault(null, "Set exactly one of 'dataset', 'where' (a condition), 'time', 'group' and 'fraction'.");
             validation.End();
         }
         var text = reader.Read(Fields.Text);
@@ -107,13 +118,15 @@ public sealed record DataSpec(
         reader.End();
         return dataset is null || label is null
             ? null
-            : new DataSpec(dataset, features, image, label, where, other, (other ?? heldOut) is null ? fraction ?? 0.1 : 0,
+            : new DataSpec(dataset, features, image, label, where, other,
+                (other ?? heldOut ?? holdOut?.Column) is null ? fraction ?? 0.1 : 0,
                 standardize && image is null)
             {
                 Exclude = exclude.Count > 0 ? exclude : null,
                 Text = text.Count > 0 ? text : null,
                 Sample = sample,
                 ValidationWhere = heldOut,
+                HoldOut = holdOut,
                 Stratify = true,
             };
     }

@@ -54,6 +54,20 @@ public sealed class ModelTrustTests(ClaimsApp app) : IClassFixture<ClaimsApp>
     }
 
     [Fact]
+    public async Task Scoring_OfColumnsStuckAtUsualValues_ReportsThemAndThePredictions()
+    {
+        const string Stuck = "select * replace (1500.0 as amount, 'Small' as size) from later";
+
+        var warned = await app.RunAsync(Scoring(Stuck, ""));
+        var failed = await app.RunAsync(Scoring(Stuck, """, "onDrift": "fail" """));
+
+        Assert.Equal(
+            ["(prediction)", "amount", "size"],
+            warned.Output!.Drift!.Where(entry => entry.Kind == "distribution").Select(entry => entry.Column).Order(StringComparer.Ordinal));
+        Assert.Contains("has shifted", failed.Error!.Message);
+    }
+
+    [Fact]
     public async Task Threshold_OfTheRareClass_DecidesInJobsOnlineAndInOnnx()
     {
         var threshold = (await app.Team.Get<ModelStore>().OpenAsync("fraud", 1, default)).Threshold!;
@@ -76,7 +90,9 @@ public sealed class ModelTrustTests(ClaimsApp app) : IClassFixture<ClaimsApp>
         var answer = JsonSerializer.Deserialize<PredictionAnswer>(json, Responses.Json)!;
         Assert.Contains(answer.Predictions, prediction => prediction is { Label: "fraud", Probability: < 0.5 });
         Assert.True(answer.Predictions[^1].Explanation!["amount"] > 0);
-        Assert.True(answer.Drift is [{ Column: "size", Kind: "unseen", Share: 1, Warning: not null }]);
+        var drift = answer.Drift!.ToLookup(entry => entry.Kind == "distribution");
+        Assert.True(drift[false].ToList() is [{ Column: "size", Kind: "unseen", Share: 1, Warning: not null }]);
+        Assert.Contains(drift[true], entry => entry.Column == "age");
         using var session = new InferenceSession(await app.Team.Get<IObjectStore>().ReadAllAsync("models", "fraud/1/model.onnx", default));
         using var outputs = session.Run([Input("amount", amount => amount), Input("age", _ => 30.0), Input("size", _ => "large")]);
         Assert.Equal(answer.Predictions.Select(prediction => prediction.Label), outputs[0].AsEnumerable<string>());

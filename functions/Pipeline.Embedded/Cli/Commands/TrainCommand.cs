@@ -21,6 +21,8 @@ internal sealed class TrainCommand : Verb
     private readonly Option<string?> _where = Text("--where", "CONDITION", "Use only the rows that match a SQL condition");
     private readonly Option<string?> _validation =
         Text("--validation", "ROWS", "The rows to hold out: a fraction, or a SQL condition [default: 0.1]");
+    private readonly Option<string?> _time = Text("--validation-time", "COLUMN", "Hold out the latest fifth of the rows by this column");
+    private readonly Option<string?> _group = Text("--validation-group", "COLUMN", "Hold out whole groups, such as customers");
     private readonly Option<string?> _loss = Text("--loss", "LOSS", "cross-entropy for classes; mse or huber for a regression");
     private readonly Option<string?> _model =
         Text("--model", "KIND", "trees, linear, mlp (a network), or best to try all three [default: mlp]");
@@ -41,7 +43,7 @@ internal sealed class TrainCommand : Verb
         _label.Required = true;
         foreach (var option in new Option[] { _label, _name, _features, _exclude, _where, _validation, _loss, _model, _epochs })
             Options.Add(option);
-        foreach (var option in new Option[] { _rounds, _text, _sample, _seed })
+        foreach (var option in new Option[] { _time, _group, _rounds, _text, _sample, _seed })
             Options.Add(option);
         _fields = new SpecOptions(this);
         _fields.Add("--class-weights", "balanced", "classWeights", "Give rare classes as much weight as frequent ones");
@@ -55,7 +57,7 @@ internal sealed class TrainCommand : Verb
     [
         ("train passengers.csv --label survived", "train the model 'passengers'"),
         ("train passengers.csv --label survived --model best", "keep the best of a linear model, trees and a network"),
-        ("train sales.csv --label units --exclude id --validation \"day >= '2026-01-01'\"", "validate on the latest rows"),
+        ("train sales.csv --label units --exclude id --validation-time day", "validate on the latest rows"),
     ];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
@@ -102,18 +104,23 @@ internal sealed class TrainCommand : Verb
 
     private JsonObject Spec(ParseResult parsed, string name, string dataset)
     {
-        var validation = parsed.GetValue(_validation);
         var data = Given(
             ("dataset", dataset), ("label", parsed.GetValue(_label)), ("where", parsed.GetValue(_where)),
             ("features", Columns(parsed.GetValue(_features))), ("exclude", Columns(parsed.GetValue(_exclude))),
             ("text", Columns(parsed.GetValue(_text))), ("sample", Sample(parsed)),
-            ("validation", validation is null ? null
-                : double.TryParse(validation, CultureInfo.InvariantCulture, out var fraction) && double.IsFinite(fraction)
-                    ? Given(("fraction", fraction))
-                    : Given(("where", validation))));
+            ("validation", Validation(parsed)));
         return Given(
             ("kind", "training"), ("name", name), ("output", name), ("data", data), ("seed", parsed.GetValue(_seed)),
             ("model", Model(parsed)), ("loss", parsed.GetValue(_loss)), ("epochs", parsed.GetValue(_epochs)));
+    }
+
+    private JsonObject? Validation(ParseResult parsed)
+    {
+        var rows = parsed.GetValue(_validation);
+        var isFraction = double.TryParse(rows, CultureInfo.InvariantCulture, out var fraction) && double.IsFinite(fraction);
+        var validation = Given(
+            isFraction ? ("fraction", fraction) : ("where", rows), ("time", parsed.GetValue(_time)), ("group", parsed.GetValue(_group)));
+        return validation.Count > 0 ? validation : null;
     }
 
     private JsonNode? Model(ParseResult parsed)

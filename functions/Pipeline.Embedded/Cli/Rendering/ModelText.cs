@@ -67,6 +67,13 @@ internal static class ModelText
         }
         if (version.Settings is { } settings)
             yield return $"  {string.Join(" · ", settings.Select(setting => $"{setting.Key}: {setting.Value}"))}";
+        foreach (var score in version.Scores ?? [])
+            yield return $"  {ModelCard.Describe(score)}";
+        foreach (var evaluation in version.Evaluations ?? [])
+        {
+            var metrics = evaluation.Metrics.Select(metric => $"{Metrics.Title(metric.Key)} {Metrics.Show(metric.Key, metric.Value)}");
+            yield return $"  Evaluated on {Shown.Count(evaluation.Rows, "row")} of {evaluation.Dataset}: {string.Join(" · ", metrics)}";
+        }
     }
 
     private static void WriteImportance(CliContext context, ModelVersionView version)

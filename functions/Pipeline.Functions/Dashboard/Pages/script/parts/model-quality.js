@@ -1,7 +1,8 @@
 // How good a model is, which features it relies on, and how scored rows differ from its training rows.
 
+import { path } from "../api.js";
 import { h } from "../dom.js";
-import { count, measure, percent } from "../format.js";
+import { ago, count, measure, percent } from "../format.js";
 import { bar, card, table } from "./common.js";
 
 const MAX_FEATURES = 15;
@@ -33,6 +34,16 @@ export const importanceCard = ({ importance, importanceMetric }) => {
     featureBars("Importance", importance, value => value.toFixed(4)),
     hidden > 0 && h("p", { class: "hint" }, `The model card has ${count(hidden)} more.`)));
 };
+
+export const otherRowsCard = ({ scores, evaluations }) => (scores || evaluations) && card("On other rows", null, table("On other rows",
+  [{ text: "Rows" }, { text: "Metrics" }],
+  [
+    (scores ?? []).map(({ rows, metric, value, spread }) => h("tr", { key: rows }, h("td", {}, rows),
+      h("td", {}, `${metric} ${metricValue(metric, value)} ± ${metricValue(metric, spread)}`))),
+    (evaluations ?? []).map(({ jobId, at, dataset, rows, metrics }) => h("tr", { key: jobId },
+      h("td", {}, h("a", { href: `#/jobs/${path(jobId)}` }, `${count(rows)} rows of ${dataset}`), h("span", { class: "small" }, ago(at))),
+      h("td", {}, Object.entries(metrics).map(([name, value]) => `${metricName(name)} ${metricValue(name, value)}`).join(" · ")))),
+  ].flat()));
 
 export const driftCard = drift => drift?.length > 0 && card("Drift", "scored rows against training rows", table("Drift",
   [{ text: "Column" }, { text: "Values" }, ...["Share", "In training", "Rows"].map(text => ({ text, num: true }))],

@@ -4,7 +4,7 @@ import { call, path } from "../api.js";
 import { h, morph } from "../dom.js";
 import { ago, count, measure, percent } from "../format.js";
 import { act, bar, card, empty, fault, head, table, toast } from "../parts/common.js";
-import { featureBars, importanceCard, metricName, metricValue, metricsTable, warningBox } from "../parts/model-quality.js";
+import { featureBars, importanceCard, metricName, metricValue, metricsTable, otherRowsCard, warningBox } from "../parts/model-quality.js";
 import { pad } from "../parts/pad.js";
 
 // With more categories, a field suggests them as one types.
@@ -154,6 +154,7 @@ export default async (root, context, { id, query }) => {
         warningBox(shown.warnings),
         made.data.image && card("Draw and predict", null, h("div", { class: "body" }, tryIt())),
         versions(),
+        otherRowsCard(shown),
         details(shown),
         !made.data.image && card("Try it", null, h("div", { class: "body" }, tryIt()))),
     ]);

@@ -10,13 +10,16 @@ const models = [
   ["best", "Best of trees, linear and network"], ["trees", "Gradient-boosted trees"], ["linear", "Linear model"], ["mlp", "Neural network"],
 ];
 
+const holdOuts = [["", "Random rows"], ["time", "The latest rows"], ["group", "Whole groups, such as customers"]];
+
 export default async (root, context, { query }) => {
-  const values = { dataset: query.get("dataset") ?? "", label: "", model: "best", name: "" }, excluded = new Set();
+  const values = { dataset: query.get("dataset") ?? "", label: "", model: "best", name: "", holdOut: "", by: "" };
+  const excluded = new Set();
   let datasets = [], columns = [], form = null;
 
   const loadColumns = async () => {
     const { dataset } = values;
-    [columns, values.label, values.name] = [[], "", slug(dataset)];
+    [columns, values.label, values.by, values.name] = [[], "", "", slug(dataset)];
     excluded.clear();
     const found = dataset ? (await call(`api/datasets/${path(dataset)}`, { signal: context.signal })).columns : [];
     if (dataset === values.dataset) columns = found;
@@ -43,14 +46,19 @@ export default async (root, context, { query }) => {
       choice("label", "Label", [["", "Choose the column to predict"], ...columns.map(({ name, type }) => [name, `${name} (${type})`])]),
       h("fieldset", { key: "features" }, h("legend", {}, "Features"),
         h("div", { class: "actions" }, columns.filter(({ name }) => name !== values.label).map(feature))),
+      choice("holdOut", "Validate on", holdOuts),
+      values.holdOut !== "" && choice("by", `Column of the ${values.holdOut}`,
+        [["", "Choose a column"], ...columns.map(({ name, type }) => [name, `${name} (${type})`])]),
       choice("model", "Kind of model", models),
       text("name", "Model name"),
     ],
     steps: () => {
       const { dataset, label, model } = values, name = values.name.trim(), exclude = [...excluded].filter(column => column !== label);
-      if (!label || !name) return null;
+      const { holdOut, by } = values;
+      if (!label || !name || (holdOut && !by)) return null;
       const spec = { kind: "training", name, output: name, model, data: { dataset, label, ...exclude.length ? { exclude } : {} } };
-      const words = [dataset, "--label", label, "--name", name, "--model", model,
+      if (holdOut) spec.data.validation = { [holdOut]: by };
+      const words = [dataset, "--label", label, "--name", name, "--model", model, ...holdOut ? [`--validation-${holdOut}`, by] : [],
         ...exclude.length ? ["--exclude", exclude.join(",")] : []];
       return [exclude.some(column => column.includes(",")) ? submitStep(spec)
         : { spec, command: `pipeline train ${words.map(shellWord).join(" ")}` }];
