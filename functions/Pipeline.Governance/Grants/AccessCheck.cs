@@ -69,6 +69,31 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
             + Lacks(Privilege.Select, source);
     }
 
+    /// <summary>The same, and what a query would only find when it opens the earlier versions that views name.</summary>
+    public async Task<string?> PredictDenialAsync(string subject, Privilege privilege)
+    {
+        if (await FindDenialAsync(subject, privilege) is { } denial) return denial;
+        foreach (var (rows, succession) in await PinnedByAsync(subject))
+        {
+            var earlier = In(rules, await graph.AtAsync(rows, succession));
+            if (await earlier.FindDenialAsync(subject, Privilege.Select) is { } ofVersion) return ofVersion;
+        }
+
+        return null;
+    }
+
+    /// <summary>The versions that a plain view reads by time travel, also through other views.</summary>
+    public async Task<List<(DatasetSnapshot Rows, Succession? Succession)>> PinnedByAsync(string subject)
+    {
+        var versions = new List<(DatasetSnapshot, Succession?)>();
+        foreach (var node in await WalkAsync([SourceRef.Current(subject)], OfView))
+        {
+            if (node.View is { Stream: null } view) versions.AddRange(await graph.Pinned.OfAsync(view));
+        }
+
+        return versions;
+    }
+
     /// <summary>Why the user may not run a query or a job; null if they may.</summary>
     public async Task<string?> FindDenialAsync(DataUse use)
     {
@@ -155,9 +180,9 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
     {
         var reached = await WalkAsync(subjects.Select(SourceRef.Current), OfView);
         return [.. reached.SelectMany(OfView).Select(source => source.Subject)];
-
-        static IEnumerable<SourceRef> OfView(AccessNode node) => node.IsPlainView ? node.Sources : [];
     }
+
+    private static IEnumerable<SourceRef> OfView(AccessNode node) => node.IsPlainView ? node.Sources : [];
 
     // Breadth first, so that an error names the nearest source.
     private async Task<List<AccessNode>> WalkAsync(IEnumerable<SourceRef> start, Func<AccessNode, IEnumerable<SourceRef>> next)

@@ -20,6 +20,10 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     /// <summary>Whether other decisions may have read some of its nodes.</summary>
     public bool IsShared => shared is not null;
 
+    public PinnedVersions Pinned => field ??= new PinnedVersions(Relations, documents.Log, ct);
+
+    private IReadOnlyList<AccessNode> Overrides { get; init; } = [];
+
     /// <summary>Reads the logs of a node's ancestors concurrently, before they are walked.</summary>
     public Task PrefetchAsync(AccessNode node) =>
         Relations.ResolveAsync([.. node.Ancestors.Where(name => !_current.ContainsKey(DataUse.Dataset(name)))], [], ct);
@@ -27,8 +31,8 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     /// <summary>The graph under other rules, and with some nodes in place of the stored ones.</summary>
     public AccessGraph With(AccessRules other, IEnumerable<AccessNode> nodes)
     {
-        var graph = new AccessGraph(documents, other, ct) { Relations = Relations };
-        foreach (var node in nodes) graph._current[node.Subject] = node;
+        var graph = new AccessGraph(documents, other, ct) { Relations = Relations, Overrides = [.. Overrides, .. nodes] };
+        foreach (var node in graph.Overrides) graph._current[node.Subject] = node;
         return graph;
     }
 

@@ -21,7 +21,7 @@ internal sealed class EffectivePrivileges(AccessCheck check)
             foreach (var node in visible)
             {
                 var privilege = new[] { own.PrivilegeOn(node), MaxOf(role) }.Min();
-                if (privilege == Privilege.None || await own.FindDenialAsync(node.Subject, privilege) is not null) continue;
+                if (privilege == Privilege.None || await own.PredictDenialAsync(node.Subject, privilege) is not null) continue;
                 var (type, name) = Securables.Of(node.Subject)!;
                 (type == SecurableType.Schema ? ofSchemas : tables)[name] = AccessStatement.WordOf(privilege);
             }

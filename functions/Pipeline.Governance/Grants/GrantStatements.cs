@@ -69,7 +69,8 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
         if (node.IsMissing) return $"There is no {name} now. Its grants apply to the next one of that name.";
         var stored = check.OwnerOf(node) is { } owner && owner.Is(grantee) ? owner : new Identity(grantee);
         var user = check.User.Is(grantee) ? check.User : await principals.RefreshAsync(stored, ct);
-        return await check.For(user).FindDenialAsync(subject, Privilege.Select) is { } why ? $"{grantee} cannot use {name}. {why}" : null;
+        return await check.For(user).PredictDenialAsync(subject, Privilege.Select) is { } why
+            ? $"{grantee} cannot use {name}. {why}" : null;
     }
 
     private static GrantView Row(AccessNode node, string grantee, string privilege)

@@ -8,10 +8,9 @@ internal sealed class VersionReader(DatasetCatalog datasets)
     public async Task<DatasetSnapshot> OpenAsync(DeltaSnapshot latest, DatasetVersion wanted, CancellationToken ct)
     {
         var past = await datasets.Log.ReadAsync(latest, wanted, ct);
-        var rows = DatasetCatalog.SnapshotOf(past);
-        if (past.Version < latest.Version && !TableLineage.IsVersioned(past.Metadata)) rows = WithAllSources(rows, latest);
+        var rows = RowsOf(past, latest);
         if (await datasets.Access.GrantsApplyAsync(ct))
-            await datasets.Access.EnsureVersionAsync(rows, await FindSuccessionAsync(latest, past, ct), ct);
+            await datasets.Access.EnsureVersionAsync(rows, await FindSuccessionAsync(datasets.Log, latest, past, ct), ct);
         return rows;
     }
 
@@ -26,6 +25,13 @@ internal sealed class VersionReader(DatasetCatalog datasets)
         return rows;
     }
 
+    /// <summary>A version with the sources that count for it.</summary>
+    public static DatasetSnapshot RowsOf(DeltaSnapshot past, DeltaSnapshot latest)
+    {
+        var rows = DatasetCatalog.SnapshotOf(past);
+        return past.Version < latest.Version && !TableLineage.IsVersioned(past.Metadata) ? WithAllSources(rows, latest) : rows;
+    }
+
     private static DatasetSnapshot WithAllSources(DatasetSnapshot rows, DeltaSnapshot latest)
     {
         var settings = new Dictionary<string, string?>(rows.Metadata!.Configuration)
@@ -35,10 +41,11 @@ internal sealed class VersionReader(DatasetCatalog datasets)
         return rows with { Metadata = rows.Metadata with { Configuration = settings } };
     }
 
-    private async Task<Succession?> FindSuccessionAsync(DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
+    /// <summary>Null for the latest version.</summary>
+    public static async Task<Succession?> FindSuccessionAsync(DeltaLog log, DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
     {
         if (past.Version == latest.Version) return null;
-        var next = await datasets.Log.ReadCommitAsync(past.Dataset, past.Version + 1, ct);
+        var next = await log.ReadCommitAsync(past.Dataset, past.Version + 1, ct);
         var at = next?.Max(action => action.CommitInfo?.Timestamp) ?? past.CommittedAt.ToUnixTimeMilliseconds();
         var lost = past.Columns.ExceptBy(latest.Columns.Select(one => one.Name), one => one.Name, StringComparer.OrdinalIgnoreCase);
         return new Succession(DateTimeOffset.FromUnixTimeMilliseconds(at), lost.Any());

@@ -65,6 +65,19 @@ public sealed class DerivedAccessTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    public async Task View_OfAnEarlierVersion_IsListedAndAnnouncedByThatVersionsSources()
+    {
+        await CreateClosedAsync("archivist", "ledger");
+        await SqlAsync("archivist", "create table draft as from ledger; create or replace table draft as select 0 as id, 0 as pay");
+        await SqlAsync("archivist", "create view first_draft as from draft at (version => 0)");
+
+        await DeniedAsync("analyst", "first_draft");
+        Assert.DoesNotContain("first_draft", await app.SendAsync("analyst", "GET privileges", OK));
+        Assert.Contains("user:analyst can now read 'first_draft'", await SqlAsync("archivist", "grant select on ledger to analyst"));
+        await ReadAsync("analyst", "from first_draft");
+    }
+
+    [Fact]
     public async Task SchemaGrant_CoversLaterTables_OnlyWithItsGrantorsData()
     {
         await CreateClosedAsync("neighbour", "theirs");

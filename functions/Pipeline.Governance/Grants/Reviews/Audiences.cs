@@ -15,7 +15,7 @@ internal sealed class Audiences(AccessCheck check, IEnumerable<Identity> users)
         var readers = new List<string>();
         foreach (var user in _users)
         {
-            if (await user.FindDenialAsync(subject, Privilege.Select) is null) readers.Add(user.User.Name);
+            if (await user.PredictDenialAsync(subject, Privilege.Select) is null) readers.Add(user.User.Name);
         }
 
         return readers;
@@ -36,5 +36,7 @@ internal sealed class Audiences(AccessCheck check, IEnumerable<Identity> users)
     /// <summary>Whether a subject is among some objects, in one of them, or derived from one.</summary>
     public async Task<bool> DependsOnAsync(string subject, IReadOnlySet<string> objects) =>
         (await check.AncestorsAsync([SourceRef.Current(subject)]))
-            .Exists(node => objects.Contains(node.Subject) || objects.Contains(node.Schema?.Subject ?? ""));
+            .Exists(node => objects.Contains(node.Subject) || objects.Contains(node.Schema?.Subject ?? ""))
+        // An earlier version has other sources.
+        || await check.PinnedByAsync(subject) is [_, ..];
 }
