@@ -42,6 +42,8 @@ internal static class WebServer
             // For commands on this machine, whose address the certificate does not name.
             if (certificate is not null) kestrel.Listen(IPAddress.Loopback, 0);
         });
+        // The system caps this. A burst of connections overflows the default of 512, and some of them are then reset.
+        builder.WebHost.UseSockets(sockets => sockets.Backlog = int.MaxValue);
         builder.Services.AddRouting();
         // MVC is here for its results' executors; with a part manager given, it does not go looking for controllers.
         builder.Services.AddSingleton(new ApplicationPartManager());
