@@ -83,14 +83,11 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
 
     /// <summary>The plain view that has a name, in any case; null if there is none.</summary>
     public async Task<ViewDefinition?> FindViewAsync(string dataset, CancellationToken ct) =>
-        !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored
-            ? (await datasets.Relations.FindOrUnreadableAsync(stored, ct) as StoredDefinition)?.View : null;
+        (await FindInAnyCaseAsync(dataset, ct) as StoredDefinition)?.View;
 
     /// <summary>The source, sink or view over a source that has a name, in any case; null if there is none.</summary>
     public async Task<ViewDefinition?> FindPartAsync(string dataset, CancellationToken ct) =>
-        !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored
-        && await datasets.Relations.FindOrUnreadableAsync(stored, ct)
-            is (StreamingView or StoredDefinition) and { View.Stream: not null } part
+        await FindInAnyCaseAsync(dataset, ct) is (StreamingView or StoredDefinition) and { View.Stream: not null } part
             ? part.View : null;
 
     private async Task<IReadOnlyList<ColumnSchema>> DescribeViewAsync(string name, CancellationToken ct)
@@ -150,4 +147,8 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         Keys = [.. definition.Constraints.Keys.Select(key => new CatalogKey(key.Name, key.Columns, key.IsPrimary))],
         Checks = [.. definition.Constraints.Checks.Select(check => new CatalogCheck(check.Name, check.Condition, check.Columns))],
     };
+
+    private async Task<Relation?> FindInAnyCaseAsync(string dataset, CancellationToken ct) =>
+        !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored
+            ? await datasets.Relations.FindOrUnreadableAsync(stored, ct) : null;
 }

@@ -34,11 +34,11 @@ internal sealed class ModelEvaluations(IObjectStore store)
         }
     }
 
-    /// <summary>Those whose test sets the user may read; null for none.</summary>
+    /// <summary>Those whose jobs' results the user may read; null for none. The name of a test set may be open by now.</summary>
     public async Task<IReadOnlyList<ModelEvaluation>?> ListAsync(string name, int version, CancellationToken ct)
     {
         var all = (await FindAsync(name, version, ct))?.Value ?? [];
-        return await DataAccess.Of(store).FilterAsync(all, one => DataUse.Dataset(one.Dataset), ct) is [_, ..] shown ? shown : null;
+        return await DataAccess.Of(store).FilterAsync(all, one => DataUse.Result(one.JobId), ct) is [_, ..] shown ? shown : null;
     }
 
     public Task DeleteAsync(string name, int version, CancellationToken ct) =>

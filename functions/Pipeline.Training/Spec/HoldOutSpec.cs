@@ -12,6 +12,9 @@ internal sealed record HoldOutSpec(string By, string Column, double Fraction)
     // Such rows are alike, so a score needs more of them than of random ones.
     private const double DefaultFraction = 0.2;
 
-    public static HoldOutSpec? Of(string? time, string? group, double? fraction) =>
-        (time ?? group) is { } column ? new HoldOutSpec(time is null ? Group : Time, column, fraction ?? DefaultFraction) : null;
+    public static HoldOutSpec? Of(string? time, string? group, double? fraction)
+    {
+        if (time is not null) return new HoldOutSpec(Time, time, fraction ?? DefaultFraction);
+        return group is null ? null : new HoldOutSpec(Group, group, fraction ?? DefaultFraction);
+    }
 }

@@ -22,15 +22,17 @@ public sealed class NumericTests(DialectSite site, ITestOutputHelper output)
         await using var pipeline = await site.OpenPipelineAsync();
         var random = new Random(Seeds.Next(output));
         var rows = Enumerable.Range(0, TestTier.Count(40, 400)).Select(i => $"({i}, {Number(leftScale)}, {Number(rightScale)})");
-        var from = $"from (values {string.Join(", ", rows)}) v (i, a, b) where b <> 0 and (a = 0 or abs(a) >= 0.001) order by i";
+        var from = $"from (values {string.Join(", ", rows)}) v (i, a, b) where b <> 0 order by i";
+        // A quotient that is too small for its scale is an error, which has its own test.
+        const string Divisor = "case when a = 0 or abs(a::float8 / b::float8) >= 1e-11 then b end";
         var scale = Math.Max(16, leftScale);
 
         var expected = await postgres.TextAsync($"""
-            select round(round(a, 60) / b, {scale}), round(round(a, 60) / 100, {scale}), round(a * b, {productScale}),
+            select round(round(a, 60) / {Divisor}, {scale}), round(round(a, 60) / 100, {scale}), round(a * b, {productScale}),
               round(avg(round(a, 60)) over (order by i), {scale}) {from}
             """);
 
-        Assert.Equal(expected, await pipeline.TextAsync($"select a / b, a / 100.0, a * b, avg(a) over (order by i) {from}"));
+        Assert.Equal(expected, await pipeline.TextAsync($"select a / {Divisor}, a / 100.0, a * b, avg(a) over (order by i) {from}"));
 
         string Number(int places) =>
             $"'{(random.Next(2) == 0 ? "-" : "")}0{Digits(random.Next(9))}.{Digits(random.Next(places + 1))}0'::numeric(38, {places})";

@@ -47,7 +47,14 @@ public sealed class HoldOutTests(TeamApp app) : IClassFixture<TeamApp>
         var folds = Assert.Single(version.Scores!);
         Assert.Equal(Assert.Single(version.Evaluations!).Metrics["r2"], folds.Value, 0.1);
         Assert.InRange(folds.Spread, 0.001, 0.2);
-        Assert.DoesNotContain($"many_{model}", await app.SendAsync("reader", $"GET models/{model}", OK));
+
+        await CliAsync("query", $"create table many_{model}_copy as from many_{model}");
+        await CliAsync("evaluate", model, $"many_{model}_copy");
+        await CliAsync("evaluate", model, $"few_{model}");
+        await CliAsync("query", $"drop table many_{model}_copy");
+        var shown = await app.SendAsync("reader", $"GET models/{model}", OK);
+        Assert.DoesNotContain($"many_{model}", shown);
+        Assert.Contains("\"evaluations\":[{", shown);
     }
 
     private Task<string> CliAsync(params string[] arguments) => app.CliAsync("operator", arguments);

@@ -92,7 +92,7 @@ public sealed class ModelTrustTests(ClaimsApp app) : IClassFixture<ClaimsApp>
         Assert.True(answer.Predictions[^1].Explanation!["amount"] > 0);
         var drift = answer.Drift!.ToLookup(entry => entry.Kind == "distribution");
         Assert.True(drift[false].ToList() is [{ Column: "size", Kind: "unseen", Share: 1, Warning: not null }]);
-        Assert.Contains(drift[true], entry => entry.Column == "age");
+        Assert.Equal(["age"], drift[true].Select(entry => entry.Column));
         using var session = new InferenceSession(await app.Team.Get<IObjectStore>().ReadAllAsync("models", "fraud/1/model.onnx", default));
         using var outputs = session.Run([Input("amount", amount => amount), Input("age", _ => 30.0), Input("size", _ => "large")]);
         Assert.Equal(answer.Predictions.Select(prediction => prediction.Label), outputs[0].AsEnumerable<string>());

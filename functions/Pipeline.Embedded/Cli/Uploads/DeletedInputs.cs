@@ -21,7 +21,7 @@ internal static class DeletedInputs
         {
             var names = deleted[JobNode.TextOf(parameters["folder"]) ?? ""].Distinct().ToList();
             if (names.Count == 0 || (parameters["exclude"] ??= new JsonArray()) is not JsonArray excluded) continue;
-            foreach (var name in names) excluded.Add((JsonNode)name);
+            foreach (var name in names.Except(excluded.Select(JobNode.TextOf)).OfType<string>().ToList()) excluded.Add((JsonNode)name);
             context.Note($"Not computed, as they were deleted here: {Shown.Text(NameList.Format(names))}");
         }
 
