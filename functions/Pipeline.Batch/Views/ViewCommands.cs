@@ -33,7 +33,11 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
     public async Task RunAsync(CatalogStatement statement, ViewDefinition view, CancellationToken ct)
     {
         var name = statement.Target;
-        if (TransactionScope.IsStaging)
+        if (statement.Action == CatalogAction.ReplaceView && view.IsPartitioned())
+        {
+            await AttachPartitionAsync(name, view, ct);
+        }
+        else if (TransactionScope.IsStaging)
         {
             await tables.Transactions.Relations.DefineViewAsync(name, statement.Edits is [SetComment edit] ? With(view, edit) : view, ct);
         }
@@ -51,6 +55,25 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
         {
             throw Exists(name);
         }
+    }
+
+    // The definition was made from an earlier one, so it lacks a partition that another session has attached since.
+    private async Task AttachPartitionAsync(string name, ViewDefinition view, CancellationToken ct)
+    {
+        if (!TransactionScope.IsStaging)
+        {
+            if (!await ViewFiles.TryUpdateAsync(datasets.Store, name, Replace, ct)) throw new WriteConflictException(name);
+            return;
+        }
+
+        // The COMMIT notices the changes after the staging.
+        var committed = await ViewFiles.FindAsync(datasets.Store, name, ct);
+        var visible = await datasets.Relations.FindAsync(name, ct) as StoredDefinition ?? throw TransactionStore.Conflict(name);
+        await tables.Transactions.Relations.DefineViewAsync(name, Replace(visible.View), ct);
+        if (committed is not null && !await ViewFiles.HasAsync(datasets.Store, name, committed, ct)) throw TransactionStore.Conflict(name);
+
+        ViewDefinition Replace(ViewDefinition stored) =>
+            stored.Tables.Values.Except(view.Tables.Values).Any() ? throw new WriteConflictException(name) : view;
     }
 
     private async Task RenameAsync(string name, string newName, ViewDefinition view, CancellationToken ct)

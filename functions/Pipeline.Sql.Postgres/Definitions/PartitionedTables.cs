@@ -5,9 +5,6 @@ namespace Pipeline.Sql.Postgres;
 /// </summary>
 internal static class PartitionedTables
 {
-    // The alias by which such a view is known.
-    private const string Marker = "pg_partitioned_table";
-
     /// <summary>The view for a CREATE TABLE … PARTITION BY; null for other SQL.</summary>
     public static Translation? Create(StatementScanner statement, TranslationContext context)
     {
@@ -34,7 +31,7 @@ internal static class PartitionedTables
 
         var child = names.ParseTableName();
         var columns = await catalog.ColumnsAsync(parent, ct) ?? [];
-        if ((await catalog.ResolveAsync(parent, ct)).View is not { } view || !SqlTokens.Mentions(view.Query, Marker))
+        if ((await catalog.ResolveAsync(parent, ct)).View is not { } view || !view.IsPartitioned())
             throw Errors.Invalid($"{parent.Quoted} was not created with PARTITION BY.", ErrorCodes.WrongObjectType);
         if (!TypesOf(columns).SetEquals(TypesOf(await catalog.ColumnsAsync(child, ct) ?? [])))
             throw Errors.Invalid($"{child.Quoted} must have the columns and types of {parent.Quoted}.", ErrorCodes.TypeMismatch);
@@ -49,7 +46,7 @@ internal static class PartitionedTables
     {
         var names = string.Join(", ", columns.Select(column => SqlText.Name(column.Name)));
         var sources = partitions.Select(name => name.Contains('.') ? SqlText.Name(name) : $"{SchemaNames.Public}.{SqlText.Name(name)}")
-            .Prepend($"({SqlText.EmptySelect(columns)}) AS {Marker}");
+            .Prepend($"({SqlText.EmptySelect(columns)}) AS {ViewDefinition.PartitionedAlias}");
         return string.Join(" UNION ALL ", sources.Select(source => $"SELECT {names} FROM {source}"));
     }
 }

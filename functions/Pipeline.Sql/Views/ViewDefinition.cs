@@ -7,6 +7,9 @@ namespace Pipeline.Sql;
 /// <param name="Tables">The dataset behind each of its tables.</param>
 internal sealed record ViewDefinition(string Query, IReadOnlyDictionary<string, string> Tables)
 {
+    /// <summary>The alias in the query of a view that stands for a partitioned table of PostgreSQL.</summary>
+    public const string PartitionedAlias = "pg_partitioned_table";
+
     private const string SourceSuffix = " (for a view)";
 
     /// <summary>Who created it; null if that is unknown.</summary>
@@ -33,4 +36,7 @@ internal sealed record ViewDefinition(string Query, IReadOnlyDictionary<string, 
 
     /// <summary>Whether a table's name is a <see cref="SourceName"/>.</summary>
     public static bool IsSourceName(string table) => table.EndsWith(SourceSuffix, StringComparison.Ordinal);
+
+    /// <summary>Whether its tables are attached partitions.</summary>
+    public bool IsPartitioned() => SqlTokens.Mentions(Query, PartitionedAlias);
 }

@@ -175,6 +175,38 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
         Assert.Equal(PostgresErrorCodes.CheckViolation, (await ours.FailsAsync("insert into late (size) values ('huge')")).SqlState);
     }
 
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("begin;", "; commit")]
+    public async Task Partitions_AttachedAtTheSameTime_AreAllKeptOrConflict(string begin, string commit)
+    {
+        var schema = $"s{Guid.NewGuid():n}"[..12];
+        await using var owner = await site.OpenPostgresAsync("submitter", $"Search Path={schema}");
+        await owner.ExecuteAsync($"create schema {schema}");
+        await owner.ExecuteAsync("create table whole (n int) partition by list (n)");
+        int[] parts = [1, 2, 4];
+        foreach (var n in parts) await owner.ExecuteAsync($"create table p{n} as select {n} as n");
+
+        var attached = await Task.WhenAll(parts.Select(AttachAsync));
+        foreach (var n in parts.Except(attached)) Assert.Equal(n, await AttachAsync(n));
+
+        Assert.Equal("7", await owner.TextAsync("select sum(n) from whole"));
+
+        async Task<int> AttachAsync(int n)
+        {
+            await using var session = await site.OpenPostgresAsync("submitter", $"Search Path={schema}");
+            try
+            {
+                await session.ExecuteAsync($"{begin} alter table whole attach partition p{n} for values in ({n}) {commit}");
+                return n;
+            }
+            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.SerializationFailure)
+            {
+                return 0;
+            }
+        }
+    }
+
     [Fact]
     public async Task FunctionsOfADump_AreNotReplacedSilently()
     {
