@@ -38,6 +38,12 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         return await _inspector.InspectAsync(dataset, ct);
     }
 
+    /// <summary>Gives a plain folder its log. Any other first commit takes in all its Parquet files, and fails on a bad one.</summary>
+    public async Task AdoptAsync(string dataset, CancellationToken ct)
+    {
+        if (await tables.FindLogAsync(dataset, ct) is null) await CommitAsync(dataset, ct);
+    }
+
     private async Task CommitAsync(ArrivalFolder folder, ObjectInfo[] files, CancellationToken ct)
     {
         var table = folder.Table ?? await tables.AdoptOnlyAsync(folder.Dataset, files, ct);

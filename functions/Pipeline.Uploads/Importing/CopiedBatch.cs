@@ -28,14 +28,28 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
     /// <returns>The rejected files with their errors, also those of <see cref="ReadAsync"/>.</returns>
     public async Task<List<(ImportFile File, string Error)>> CommitAsync(Func<ImportFile[], Task> commit, CancellationToken ct)
     {
-        // The first commit takes in the folder's Parquet files, and a bad one among those must not be blamed on these.
-        if (await tables.FindLogAsync(plan.Dataset, ct) is null)
-            await new ArrivalLoader(catalog, tables, receipts).CommitAsync(plan.Dataset, ct);
+        var loader = new ArrivalLoader(catalog, tables, receipts);
+        await loader.AdoptAsync(plan.Dataset, ct);
         var areWanted = await Concurrent.SelectAsync(
             plan.Files, async file => await FindErrorAsync(file, ct) is null && await IsCurrentAsync(file, ct), ct);
-        await Bisection.CommitAsync([.. plan.Files.Where((_, i) => areWanted[i])], commit, (file, error) => RejectAsync(file, error, ct));
+        await Bisection.CommitAsync(
+            [.. plan.Files.Where((_, i) => areWanted[i])], CommitSomeAsync, (file, error) => RejectAsync(file, error, ct));
         var errors = await Concurrent.SelectAsync(plan.Files, file => FindErrorAsync(file, ct), ct);
         return [.. plan.Files.Zip(errors).Where(pair => pair.Second is not null).Select(pair => (pair.First, pair.Second!))];
+
+        async Task CommitSomeAsync(ImportFile[] files)
+        {
+            try
+            {
+                await commit(files);
+            }
+            catch (StorageException e) when (e is CorruptParquetException or SchemaMismatchException)
+            {
+                // The cause may be a Parquet file that has just arrived.
+                await loader.AdoptAsync(plan.Dataset, ct);
+                await commit(files);
+            }
+        }
     }
 
     private async Task<string?> FindErrorAsync(ImportFile file, CancellationToken ct) =>

@@ -65,7 +65,7 @@ public sealed class ImportActivities(
     private async Task<ImportShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
     {
         var (dataset, replace, batch) = ImportJobKind.Read(await specs.ReadAsync(run.JobId, cancellationToken));
-        var known = await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, replace, cancellationToken);
+        var known = await ColumnsOfAsync(dataset, replace, isOfCopies: batch is not null, cancellationToken);
         var files = new List<ImportFile>();
         var waiting = await receipts.FindAsync(dataset, cancellationToken);
         foreach (var (file, note) in waiting.Where(one => batch is null || (one.Note.Job == batch && one.Note.Started == one.File.ETag)))
@@ -76,6 +76,20 @@ public sealed class ImportActivities(
         return plan is { Files.Count: 0, IsOfCopies: false }
             ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan"))
             : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
+    }
+
+    private async Task<KnownColumns> ColumnsOfAsync(string dataset, bool replaces, bool isOfCopies, CancellationToken ct)
+    {
+        try
+        {
+            return await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, replaces, ct);
+        }
+        catch (Exception e) when (isOfCopies && Bisection.IsRejection(e))
+        {
+            // A bad Parquet file has arrived in the plain folder since this batch began.
+            await new ArrivalLoader(catalog, tables, receipts).AdoptAsync(dataset, ct);
+            return await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, replaces, ct);
+        }
     }
 
     private async Task<ImportFile> DivideAsync(ObjectInfo file, TextOptions options, KnownColumns known, CancellationToken ct)
@@ -121,7 +135,7 @@ public sealed class ImportActivities(
         var hidden = (await pseudonyms.FindAsync(dataset, ct)).Columns;
         try
         {
-            return await ReadAsync(file, part, await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, plan.Replaces, ct), hidden, ct);
+            return await ReadAsync(file, part, await ColumnsOfAsync(dataset, plan.Replaces, plan.IsOfCopies, ct), hidden, ct);
         }
         catch (DamagedFileException) when (hidden.Count > 0)
         {

@@ -36,6 +36,22 @@ public sealed class ArrivalTests
         static Task<byte[]> SampleAsync(string path) => File.ReadAllBytesAsync(Path.Combine(Repository.Root, "samples", path));
     }
 
+    [Theory]
+    [InlineData("/spec.json")]
+    [InlineData("/plan.json")]
+    public async Task CorruptParquet_ThatArrivesDuringTheFirstImport_IsListedAlone(string after)
+    {
+        await using var app = await ArrivalApp.StartAsync();
+        app.Store.After = call => call.IsChange && call.Path.EndsWith(after, StringComparison.Ordinal)
+            ? app.CopyAsync("datasets/t/bad.parquet", "no table") : Task.CompletedTask;
+
+        await app.CopyAsync("datasets/t/good.csv", "id\n7\n");
+        await app.SettleAsync();
+
+        Assert.Equal("bad.parquet", Assert.Single(await app.UnloadedAsync("t")).Path);
+        Assert.Equal([7], await app.IdsAsync("t"));
+    }
+
     [SkippableFact]
     public async Task Blobs_WithAnyLegalName_AreLoadedAndDeleted()
     {
