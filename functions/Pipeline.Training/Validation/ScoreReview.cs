@@ -15,6 +15,7 @@ internal sealed partial class ScoreReview(TrainingJob job, FoldTrainer trainer, 
     private const int MinRows = 50;
     private const int SmallTableRows = 1_000;
     private const int MinTimes = 5;
+    private const int MinSubjects = 5;
     private const int MinIds = 20;
 
     // A category with fewer values, such as a state, will have the same ones in new rows.
@@ -39,12 +40,12 @@ internal sealed partial class ScoreReview(TrainingJob job, FoldTrainer trainer, 
             Compare(time.Name, HoldOutSpec.Time, $"later rows by '{time.Name}'", Folds.ByTime(ValuesOf(time)), reported, ct);
         if (important.Find(IsRepeatedId) is { } id)
             Compare(id.Name, HoldOutSpec.Group, $"new values of '{id.Name}'", Folds.ByGroup(ValuesOf(id)), reported, ct);
-        if (samples.Count > SmallTableRows || Warnings.Count > 0 || Measure($"{Folds.Count} random folds", AtRandom(), ct) is not { } folds)
-            return;
+        if (samples.Count > SmallTableRows || Measure($"{Folds.Count} random folds", AtRandom(), ct) is not { } folds) return;
         Scores.Add(folds);
         if (Math.Abs(folds.Value - reported) <= MaxNoise && folds.Spread <= MaxNoise) return;
+        var believe = Warnings.Count == 0 ? "Believe" : "For random rows, believe";
         Warnings.Add($"The {folds.Metric} of {Show(reported)} is that of only {job.Index.ValidationCount()} rows. "
-            + $"Believe the cross-validated {Show(folds.Value)} ± {Show(folds.Spread)}.");
+            + $"{believe} the cross-validated {Show(folds.Value)} ± {Show(folds.Spread)}.");
     }
 
     private void Compare(string column, string by, string rows, IEnumerable<Fold> folds, double reported, CancellationToken ct)
@@ -103,10 +104,22 @@ internal sealed partial class ScoreReview(TrainingJob job, FoldTrainer trainer, 
     {
         var feature = job.Spec.Data.Features[group.Features[0]];
         var isNamed = FeatureReview.HasIdName(feature.Column) || GroupName().IsMatch(feature.Column);
-        if (feature is not { Text: null, Clips: false } || (!isNamed && feature.Categories is null)) return false;
+        if (feature is not { Text: null, Clips: false }) return false;
         var distinct = ValuesOf(group).Distinct().Count();
-        return distinct >= (isNamed ? MinIds : MinUnnamedIds) && distinct <= 0.9 * samples.Count;
+        if (distinct > 0.9 * samples.Count) return false;
+        if (isNamed) return distinct >= (GroupName().IsMatch(feature.Column) ? MinSubjects : MinIds);
+        if (feature.Categories is not null && distinct >= MinUnnamedIds) return true;
+        return distinct >= MinIds && !CycleName().IsMatch(feature.Column)
+            && FeatureGroup.AllOf(job.Spec.Data).Where(IsTime).Any(time => IsPanel(group, distinct, time));
     }
+
+    // Repeated measurements: each subject has one row for most of the times.
+    private bool IsPanel(FeatureGroup id, int ids, FeatureGroup time) => ValuesOf(id).All(double.IsInteger)
+        && 2.0 * samples.Count >= (double)ids * ValuesOf(time).Distinct().Count()
+        && ValuesOf(id).Zip(ValuesOf(time)).Distinct().Count() == samples.Count;
+
+    [GeneratedRegex(@"\(|minute|hour|day|week|year|^(?:hr|age|time|period)$", RegexOptions.IgnoreCase)]
+    private static partial Regex CycleName();
 
     [GeneratedRegex(@"^epoch\(|^(?:year|week|day|date|time|timestamp|period)$", RegexOptions.IgnoreCase)]
     private static partial Regex TimeName();

@@ -57,5 +57,20 @@ public sealed class HoldOutTests(TeamApp app) : IClassFixture<TeamApp>
         Assert.Contains("\"evaluations\":[{", shown);
     }
 
+    [Theory]
+    [InlineData("chick", 40, true)]
+    [LongData("subject", 9, true)]
+    [LongData("hour", 24, false)]
+    public async Task RepeatedMeasurements_OfNumberedSubjects_AreWarnedOf(string column, int values, bool isId)
+    {
+        var name = $"panel_{column}";
+        await CliAsync("query", $"create table {name} as select s as \"{column}\", t as \"time\", hash(s) % 100 + t as y "
+            + $"from range({values}) a(s), range(30) b(t)");
+
+        var told = await CliAsync("train", name, "--name", name, "--label", "y", "--model", "trees");
+
+        Assert.Equal(isId, told.Contains($"--validation-group {column}", StringComparison.Ordinal));
+    }
+
     private Task<string> CliAsync(params string[] arguments) => app.CliAsync("operator", arguments);
 }
