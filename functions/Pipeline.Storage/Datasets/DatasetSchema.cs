@@ -29,11 +29,17 @@ internal static class DatasetSchema
             foreach (var column in known.Where(c => !partitionColumns.Contains(c.Name, StringComparer.OrdinalIgnoreCase)))
             {
                 if (!byName.TryGetValue(column.Name, out var found)) columns.Add(byName[column.Name] = found = new Column(column.Name));
-                found.Types.TryAdd(column.Type, file);
+                (column.IsUntyped ? found.Untyped : found.Types).TryAdd(column.Type, file);
             }
         }
 
-        foreach (var column in columns) column.Type = TypeOf(column.Name, column.Types.Keys, files, IsInferred);
+        foreach (var column in columns)
+        {
+            foreach (var (type, file) in column.Untyped.Where(own => !column.Types.Keys.Any(typed => TakesUntyped(typed, own.Key))))
+                column.Types.TryAdd(type, file);
+            column.Type = TypeOf(column.Name, column.Types.Keys, files, IsInferred);
+        }
+
         var faults = columns.Where(c => c.Type is null).ToList();
         if (faults.Count > 0) throw Mismatch(dataset, faults);
         var nullable = files.SelectMany(f => f.Footer.Columns).Where(c => c.Nullable).Select(c => c.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
@@ -78,6 +84,9 @@ internal static class DatasetSchema
     public static bool HasOnlyNulls(DatasetFile file, string name) =>
         file.Footer.Columns.Where(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).All(c => HasOnlyNulls(file, name, c.Type));
 
+    /// <summary>Whether a type holds the values of an <see cref="DatasetColumn.IsUntyped">untyped</see> column.</summary>
+    public static bool TakesUntyped(string type, string untyped) => type.EndsWith(untyped["INTEGER".Length..], StringComparison.Ordinal);
+
     private static string? Common(IEnumerable<string> types) =>
         types.Skip(1).Aggregate((string?)types.First(), (type, next) => type is null ? null : CommonType.Of(type, next));
 
@@ -118,6 +127,9 @@ internal static class DatasetSchema
         public string Name { get; } = name;
 
         public Dictionary<string, DatasetFile> Types { get; } = [];
+
+        /// <summary>The same for the files in which it has the null type.</summary>
+        public Dictionary<string, DatasetFile> Untyped { get; } = [];
 
         public string? Type { get; set; }
     }

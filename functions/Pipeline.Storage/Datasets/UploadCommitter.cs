@@ -123,7 +123,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     private static List<ColumnSchema> WithOriginalTypes(IReadOnlyList<ColumnSchema> columns, IReadOnlyList<DatasetFile> files)
     {
         if (files.All(file => file.Footer.Metadata.Count == 0)) return [.. columns];
-        var original = files.SelectMany(file => file.Footer.Columns.Select(column => (column.Name, Type: file.Footer.OriginalType(column))))
+        var original = files.SelectMany(file => file.Footer.Columns.Where(column => !column.IsUntyped)
+                .Select(column => (column.Name, Type: file.Footer.OriginalType(column))))
             .Distinct().ToLookup(column => column.Name, column => column.Type, StringComparer.OrdinalIgnoreCase);
         return [.. columns.Select(column => column.Type != "TIMESTAMP" && original[column.Name].ToList() is [var type]
             ? column with { Type = type } : column)];
@@ -165,15 +166,22 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         IReadOnlyList<DatasetFile>? retained = null;
         foreach (var (index, column) in change.Columns!.Index())
         {
-            if (known[column.Name].FirstOrDefault() is not { } type || CommonType.Of(type, column.Type) is not null)
+            if (known[column.Name].FirstOrDefault() is not { } type || type == column.Type
+                || (CommonType.Of(type, column.Type) is not null && !IsUntyped(column, type)))
                 continue;
             retyped.Add(column.Name);
             columns[index] = column with { Type = await TypeOfAsync(column, type) ?? throw OtherType(table.Dataset, column, type, files) };
         }
         return change with { Columns = columns, Retyped = retyped };
 
+        bool IsUntyped(ColumnSchema column, string type) =>
+            files.SelectMany(file => file.Footer.Columns).Where(own => NameScope.Same(own.Name, column.Name)).ToList() is [_, ..] inFiles
+            && inFiles.TrueForAll(own => own.IsUntyped && DatasetSchema.TakesUntyped(type, own.Type));
+
         async Task<string?> TypeOfAsync(ColumnSchema column, string type)
         {
+            if (IsUntyped(column, type))
+                return type;
             // The log has the values of partition columns as strings.
             if (table.Metadata.PartitionColumns.Contains(column.Name, StringComparer.OrdinalIgnoreCase))
                 return files.All(file => file.Partition.All(value => value is null)) ? type : "VARCHAR";

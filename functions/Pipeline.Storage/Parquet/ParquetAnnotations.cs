@@ -8,7 +8,7 @@ internal static class ParquetAnnotations
     private const int Nanos = 3;
 
     /// <summary>Whether the file avoids encodings that Delta's types lack: timestamps in other units than microseconds, enums, half
-    /// floats, fixed-length binaries and decimals of more than 38 digits.</summary>
+    /// floats, fixed-length binaries, the null type and decimals of more than 38 digits.</summary>
     public static bool AreStandard(ParquetFooter footer) => Scan(footer.Bytes.Span, []);
 
     /// <summary>The footer with every local timestamp marked as UTC, which leaves its length and the data pages unchanged.</summary>
@@ -57,7 +57,7 @@ internal static class ParquetAnnotations
 
     private static bool SchemaElement(ref ThriftCompactReader reader, List<UtcFlag> flags)
     {
-        const int FixedLength = 7, Enum = 4, Decimal = 5, TimestampMillis = 9;
+        const int FixedLength = 7, Enum = 4, Decimal = 5, TimestampMillis = 9, Null = 11;
         var (physical, converted, precision, logical, isMicros) = (-1, -1, 0, -1, true);
         reader.BeginStruct();
         for (var id = 0; reader.NextField(ref id, out var type);)
@@ -69,7 +69,7 @@ internal static class ParquetAnnotations
             else reader.Skip(type);
         }
 
-        return isMicros && precision <= 38 && converted is not (Enum or TimestampMillis) && logical != Enum
+        return isMicros && precision <= 38 && converted is not (Enum or TimestampMillis) && logical is not (Enum or Null)
             && (physical != FixedLength || converted == Decimal || logical == Decimal);
     }
 

@@ -8,6 +8,9 @@ namespace Pipeline.Storage;
 /// <summary>Turns a footer's list of schema elements into columns with the types that DuckDB gives them.</summary>
 internal static class ParquetSchema
 {
+    /// <summary>The message for a file without columns.</summary>
+    public const string NoColumns = "it has no columns";
+
     /// <summary>A column of the table, and the leaves below it, which are what the file has chunks of.</summary>
     /// <param name="Column">What the table sees.</param>
     /// <param name="Leaves">How many leaves it has.</param>
@@ -31,11 +34,15 @@ internal static class ParquetSchema
             if (!names.Add(element.Name))
                 throw new NotSupportedException($"it has two columns named '{element.Name}' (ignoring case), which SQL cannot distinguish");
             var plain = next == first + 1 && element.RepetitionType != FieldRepetitionType.REPEATED ? element : null;
-            var column = new DatasetColumn(element.Name, type, element.RepetitionType is not (null or FieldRepetitionType.REQUIRED)) { Source = SourceOf(element) };
+            var column = new DatasetColumn(element.Name, type, element.RepetitionType is not (null or FieldRepetitionType.REQUIRED))
+            {
+                Source = SourceOf(element),
+                IsUntyped = elements[next - 1].LogicalType?.UNKNOWN is not null && type.StartsWith("INTEGER", StringComparison.Ordinal),
+            };
             entries.Add(new Entry(column, leaves, column.Source is null ? plain : null));
         }
 
-        return entries.Count > 0 ? entries : throw new InvalidDataException("it has no columns");
+        return entries.Count > 0 ? entries : throw new InvalidDataException(NoColumns);
     }
 
     // Shapes are well-known binary, as in files that do not say that they are shapes.

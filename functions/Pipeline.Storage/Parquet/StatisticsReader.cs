@@ -22,6 +22,7 @@ internal static class StatisticsReader
     /// <param name="rows">How many rows the row group has.</param>
     public static ChunkStatistics Read(Statistics? wire, SchemaElement leaf, string type, long rows)
     {
+        if (leaf.LogicalType?.UNKNOWN is not null) return new ChunkStatistics(null, null, rows);
         if (wire is null) return ChunkStatistics.Unknown;
         var nulls = wire.NullCount is >= 0 and var n && n <= rows ? wire.NullCount : null;
         var min = wire.IsMinValueExact == false ? null : wire.MinValue;
