@@ -67,6 +67,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal OutputRead? OutputRead { get; init; }
 
+    /// <summary>What is done with each group or batch of the query's rows; null for nothing.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal PlannedApply? Apply { get; init; }
+
     /// <summary>The database table that the final task upserts the result into; null for none.</summary>
     [JsonInclude]
     internal DatabaseSink? Sink { get; init; }
@@ -116,8 +120,15 @@ public sealed record BatchPlan(
     /// <summary>What it writes.</summary>
     internal JobTarget Target => JobTarget.Of(this);
 
-    /// <summary>The columns of the result's files: the query's, and those of the model.</summary>
-    internal IReadOnlyList<ColumnSchema> Written() => Score is null ? ResultColumns : [.. ResultColumns, .. Score.Columns];
+    /// <summary>The columns of the result's files: those of its function, or the query's and the model's.</summary>
+    internal IReadOnlyList<ColumnSchema> Written() => Apply?.Columns ?? [.. ResultColumns, .. Score?.Columns ?? []];
+
+    /// <summary>The same as they are stored. What goes on to a dataset has the types that other programs read in one.</summary>
+    internal IReadOnlyList<ColumnSchema> Stored() =>
+        Output is null ? ParquetCarrier.StoredColumns(Written()) : DeltaTypes.StoredColumns(Written());
+
+    /// <summary>The codec of the result's files.</summary>
+    internal string Compression => Output?.Compression ?? BatchOutputSpec.DefaultCompression;
 
     /// <summary>The container of the result's files.</summary>
     internal string Container() => Output is { IsResult: true } ? DatasetFolders.Container : JobFiles.Results;

@@ -17,6 +17,10 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <summary>Counts the slots of a cluster, by which large inputs are split.</summary>
     internal ClusterSlots? Slots { get; init; }
 
+    internal BatchFunctions Functions { get; init; } = BatchFunctions.None;
+
+    internal Topology Topology { get; init; } = Topology.Distributed;
+
     /// <summary>The disk of an instance; null if it is not known.</summary>
     internal TaskDisk? Disk { get; init; }
 
@@ -88,13 +92,22 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
         if (Disk is not null && !tables.Any(table => table.IsLocal))
             lowered = lowered with { Spec = spec = spec with { Options = spec.Options with { DiskBytes = Disk.Bytes } } };
+        if (spec.Apply is { Distribution: { Tasks: 0 } groups })
+        {
+            groups = groups with { Tasks = await CountSlotsAsync(spec.Options, cancellationToken) };
+            lowered = lowered with { Spec = spec = spec with { Apply = spec.Apply with { Distribution = groups } } };
+        }
+
         var planner = QueryShortcuts.Of(job) is { } shortcuts ? queries.With(shortcuts) : queries;
         if (job.SkipsPruning) planner = queries.WithoutPruning;
+        if (spec.Apply is not null) planner = queries.With(spec.Apply.Distribution);
         var query = spec.Query.Length == 0 ? null : await QueryAsync(planner, lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column from one of the model's.
         var lacksModel = spec.Score is not null && score is null;
         IReadOnlyList<ColumnSchema>? columns = query is null || lacksModel ? null : [.. query.Result, .. score?.Columns ?? []];
+        var apply = query is null ? null : PlanApply(spec.Apply, query.Result, faults);
+        if (spec.Apply is not null) columns = apply?.Columns;
         await JobTarget.Of(lowered).CheckAsync(publisher, new TargetCheck(columns, jobId, spec.Checks, open, faults), cancellationToken);
         if (faults.Count > 0)
             throw new SpecException([.. faults.Select(spec.Place).Select(InStatement)]);
@@ -109,6 +122,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         if (!tables.Any(table => table.IsLocal)) plan = RemoteBundles.AddTo(plan, Shares(spec, tables).ParallelTasks, Disk);
         return StatementStages.AddTo(plan, lowered) with
         {
+            Apply = apply,
             CompleteAt = completeAt,
             Warnings = PseudonymGenerations.Warnings(plan, tables, query.Reads),
             IsDeterministic = query.IsDeterministic,
@@ -130,6 +144,21 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
                 ? fault with { Pointer = "/query" } : fault;
     }
 
+    private PlannedApply? PlanApply(ApplySpec? spec, IReadOnlyList<ColumnSchema> rows, List<SpecFault> faults) => spec switch
+    {
+        FunctionSpec function => Functions.Plan(function, rows, faults),
+        DistributeSpec files => PlannedFiles.Of(files, rows),
+        _ => null,
+    };
+
+    // Bytes say nothing about the cost of a user's function, so even a small input is worth a task in every slot.
+    private async Task<int> CountSlotsAsync(BatchOptions options, CancellationToken ct)
+    {
+        var max = Math.Min(options.ParallelTasks, MaxDirectPartitions);
+        if (Topology.IsSingleProcess) return Math.Min(max, Environment.ProcessorCount);
+        return Slots is not null && await Slots.CountAsync(ct) is { } slots ? Math.Clamp(slots, 1, max) : max;
+    }
+
     // The query does not run: over no rows, an aggregate still has a result, and a MERGE finds no target row in its source.
     private static BatchPlan EmptyPlan(BatchSpec spec, QueryPlan query, BatchScore? score) => new(
         [], [], SqlText.EmptySelect(ParquetCarrier.WithStoredNames(query.Result)), [], false, query.Result,
@@ -147,12 +176,15 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var notes = new List<string>();
         var split = query.Split;
         var stages = split is null ? []
-            : await new StagePlanner(tables, Shares(spec, tables), split, query.Reads, maxDirectPartitions).PlanAsync(cancellationToken);
+            : await new StagePlanner(tables, Shares(spec, tables), split, query.Reads, maxDirectPartitions)
+            {
+                Distribution = spec.Apply?.Distribution,
+            }.PlanAsync(cancellationToken);
         if (split is null)
         {
             notes.Add($"The query runs as one task: {query.Reason}");
         }
-        else if (spec.Options.ShufflePartitions is null && stages.All(s => s.TaskCount <= 1)
+        else if (spec is { Options.ShufflePartitions: null, Apply: null } && stages.All(s => s.TaskCount <= 1)
             && await BytesAsync(tables, query.Reads, cancellationToken) < TaskPacking.SmallestShare)
         {
             notes.Add($"The query can be split, but reads less than {ByteSize.Format(TaskPacking.SmallestShare)}: one task is faster.");
@@ -284,11 +316,12 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         QueryPlanner planner, LoweredQuery lowered, List<SpecFault> faults, CancellationToken cancellationToken)
     {
         var (spec, tables) = (lowered.Spec, lowered.Tables);
+        var meter = new TableMeter(tables, Shares(spec, tables)) { MayUseThreads = spec.Apply is null };
         try
         {
             return await (spec.Statement is null ? planner : planner.ForGenerated).PlanAsync(
                 spec.Query, [.. tables.Select(t => t.Schema)], Largest(spec, tables), cancellationToken,
-                async reads => await new TableMeter(tables, Shares(spec, tables)).MeasureAsync(reads, cancellationToken) with
+                async reads => await meter.MeasureAsync(reads, cancellationToken) with
                 {
                     MaxDirectPartitions = MaxDirectPartitions,
                     OutputPartitions = spec.Output?.PartitionBy ?? [],

@@ -24,6 +24,8 @@ public static class BatchServices
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
             Disk = TaskDisk.Of(provider.GetService<IConfiguration>()),
+            Functions = provider.GetRequiredService<BatchFunctions>(),
+            Topology = provider.GetService<Topology>() ?? Topology.Distributed,
             Reader = provider.GetRequiredService<PlanningQueries>(),
             Catalog = new Lazy<CatalogReader>(provider.GetRequiredService<CatalogReader>),
             Slots = provider.GetService<TaskPlacement>() is { } placement
@@ -47,7 +49,13 @@ public static class BatchServices
             new BatchScoring(provider.GetRequiredService<IRowScorers>()) { Notifier = provider.GetService<IDriftNotifier>() })
         .AddSingleton(QueryPlanner.Create)
         .AddSingleton<DividedTask>()
-        .AddSingleton<BatchTaskRunner>()
+        .AddSingleton<BatchFunctions>()
+        .AddSingleton(provider =>
+        {
+            var runner = ActivatorUtilities.CreateInstance<BatchTaskRunner>(provider);
+            runner.Writer.Functions = provider.GetRequiredService<BatchFunctions>();
+            return runner;
+        })
         .AddSingleton(provider => new QueryCache(
             QueryCache.SizeOf(provider.GetService<IConfiguration>()), provider.GetRequiredService<TimeProvider>()))
         .AddSingleton(provider => new DirectQueries(
@@ -57,4 +65,29 @@ public static class BatchServices
             Cache = provider.GetRequiredService<QueryCache>(),
             Results = provider.GetService<JobResultReader>(),
         });
+
+    /// <summary>Adds a function that a batch job applies to each group or batch of its query's rows.</summary>
+    /// <param name="services">The app's services.</param>
+    /// <param name="name">Its name in a spec's <c>apply</c>.</param>
+    /// <param name="function">
+    /// A lambda or method whose first parameter is an <see cref="IReadOnlyList{T}"/> or <see cref="IEnumerable{T}"/> of records, which is
+    /// valid until its results have been read. Other parameters get services, or the task's <see cref="CancellationToken"/>. It returns a
+    /// sequence of records, a task of one, or an <see cref="IAsyncEnumerable{T}"/>. Tasks call it in parallel, and may run twice.
+    /// </param>
+    /// <exception cref="ArgumentException">The name is taken, the function has another signature, or SQL has no such types.</exception>
+    public static IServiceCollection AddBatchFunction(this IServiceCollection services, string name, Delegate function)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentNullException.ThrowIfNull(function);
+        if (services.Any(service => service.ImplementationInstance is BatchFunction other && NameScope.Same(other.Name, name)))
+            throw new ArgumentException($"The app already has a batch function '{name}'. Choose another name.", nameof(name));
+        try
+        {
+            return services.AddSingleton(new BatchFunction(name, function));
+        }
+        catch (NotSupportedException e)
+        {
+            throw new ArgumentException($"The batch function '{name}' is not valid. {e.Message}", nameof(function), e);
+        }
+    }
 }

@@ -29,6 +29,10 @@ public sealed record BatchSpec(
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters",
             "Values for the query's parameters: 'day' sets $day. Strings such as 2026-12-01 are treated as dates.");
         public static readonly SpecField<SpecReader?> Score = ScoreSpec.Declare(Table, "A model that scores each row of the result.");
+        public static readonly SpecField<SpecReader?> Apply = Table.Section(
+            "apply", FunctionSpec.Table, "A C# function for each group or batch of the query's rows. What it returns is the result.");
+        public static readonly SpecField<SpecReader?> Distribute = Table.Section(
+            "distribute", DistributeSpec.Table, "Leaves the result in files with whole groups, for a command job's each.result.");
         public static readonly SpecField<SpecReader?> Output = Table.Section("output", BatchOutputSpec.Fields.Table, "A dataset to write in addition to the job's result.");
         public static readonly SpecField<SpecReader?> Sink = Table.Section(
             "sink", DatabaseSinkSpec.Fields, "A PostgreSQL table to upsert the result into.");
@@ -49,6 +53,9 @@ public sealed record BatchSpec(
 
     /// <summary>Has all that depends on the kind of its statement.</summary>
     internal StatementHandler Handler { get; init; } = QueryHandler.Instance;
+
+    /// <summary>What is done with each group or batch of the query's rows; null for nothing.</summary>
+    internal ApplySpec? Apply { get; init; }
 
     /// <summary>The database table that the result is upserted into; null for none.</summary>
     internal DatabaseSink? Sink { get; init; }
@@ -113,10 +120,13 @@ public sealed record BatchSpec(
         var options = reader.Read(Fields.Options) is { } optionsReader ? BatchOptions.Read(optionsReader) : BatchOptions.Default;
         var sink = BatchSink.Read(reader.Read(Fields.Sink));
         var checks = reader.Read(Fields.Checks);
+        var apply = ApplySpec.Read(reader);
         Fields.Session.Read(reader); // It is applied and removed when the job is submitted.
         reader.End();
         var read = new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters, Name = spec.Name, Sink = sink };
         read = IncrementalTables.Check(WithStatement(read, values, faults), faults);
+        if (read.Handler.IsQuery) read = read with { Apply = apply };
+        else if (apply is not null) reader.Fault(apply.Field, "It needs a SELECT. To write a function's rows to a table, set 'output'.");
         return read with { Checks = PlannedChecks.Read(read, checks, faults), IsErased = ErasedSql.Is(query ?? "") };
     }
 

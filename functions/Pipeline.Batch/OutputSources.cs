@@ -13,7 +13,7 @@ internal static class OutputSources
     public static async Task<IReadOnlyList<DataSource>?> FindAsync(LoweredQuery query, IReadOnlyList<OpenTable> open, BatchPlan plan)
     {
         var spec = query.Spec;
-        if (plan.Output is null && spec is { Export: null, Sink: null }) return null;
+        if (plan.Output is null && spec is { Export: null, Sink: null, Apply: not DistributeSpec }) return null;
         var read = plan.Tables.Select(table => table.Dataset).ToHashSet();
         // These read their target only to keep the rows that do not change.
         if (plan.Output is { } output && (output.Mode == BatchOutputSpec.Change || spec.Statement is ViewStatement))

@@ -77,7 +77,7 @@ internal static class PlanExplanation
                 .. stage.Shape.EnoughRows is not null ? ["stops when its first tasks have enough rows"] : Array.Empty<string>(),
                 .. stage.MayStay ? ["switches to a broadcast join at run time if the other inputs are small"] : Array.Empty<string>(),
                 .. stage.Pieces > 0 ? [$"range-partitions its output into {stage.Pieces} blocks"] : Array.Empty<string>(),
-                .. plan.MakesResult(stage) ? Scores(plan) : [],
+                .. plan.MakesResult(stage) ? AfterQuery(plan) : [],
             ]);
         var levels = stage.Levels();
         for (var level = 1; level < levels.Count; level++)
@@ -115,11 +115,15 @@ internal static class PlanExplanation
             : ["merges the remaining partial results"];
         return new PlanStage("final", plan.Graph is [.., WriteStage or SortStage] ? [plan.Stages[^1].Title] : StagesAmong(plan),
             1, read.Sum(f => f.Bytes), read.Sum(f => f.Rows), read.Sum(f => f.RowGroups.Count),
-            [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. plan.Target.Description]);
+            [.. details, .. plan.StatesAreResult ? [] : AfterQuery(plan), .. plan.Target.Description]);
     }
 
-    private static IReadOnlyList<string> Scores(BatchPlan plan) =>
-        plan.Score is { } score ? [$"scores rows with version {score.Model.Version} of model {score.Model.Model}, as {score.As}"] : [];
+    private static IReadOnlyList<string> AfterQuery(BatchPlan plan) => plan switch
+    {
+        { Apply: { } apply } => [apply.Describe()],
+        { Score: { } score } => [$"scores rows with version {score.Model.Version} of model {score.Model.Model}, as {score.As}"],
+        _ => [],
+    };
 
     private static PlanTable Explain(BatchTable table) => new(
         table.Name,

@@ -15,6 +15,9 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
     // The input, the output, and what is spilled between them.
     private const int CopiesOnDisk = 4;
 
+    /// <summary>Whether the threads of one task can share all the work. A user's function runs on one.</summary>
+    public bool MayUseThreads { get; init; } = true;
+
     /// <summary>Up to how many bytes of Parquet one task processes what would otherwise be shuffled.</summary>
     public static long OneTaskBytes(BatchOptions options) =>
         options.TaskSize ?? Math.Min(options.MemoryPerTask / Unpacked, options.DiskBytes / CopiesOnDisk ?? long.MaxValue);
@@ -31,7 +34,7 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
 
         var total = sizes.Values.Sum(size => size.Bytes);
         // On one machine, the threads of one task share its work for less than tasks would, as long as they have the memory.
-        if (options is { TaskSize: null, ShufflePartitions: null } && tables.Any(table => table.IsLocal)
+        if (MayUseThreads && options is { TaskSize: null, ShufflePartitions: null } && tables.Any(table => table.IsLocal)
             && total <= options.MemoryPerTask * options.ParallelTasks)
             return new TableSizes(sizes.ToDictionary(size => size.Key, size => size.Value with { Tasks = 1 }), FitOneTask: true);
 

@@ -35,6 +35,12 @@ public sealed class QueryPlanner
     /// <summary>The planner for a query that one task answers at once if it can.</summary>
     internal QueryPlanner With(Shortcuts shortcuts) => new(_time) { Shortcuts = shortcuts, IsStrict = IsStrict, Logger = Logger };
 
+    private ResultDistribution? Distribution { get; init; }
+
+    /// <summary>The planner for a query whose result is spread over tasks. It needs measured sizes.</summary>
+    internal QueryPlanner With(ResultDistribution distribution) =>
+        new(_time) { Distribution = distribution, IsStrict = IsStrict, Logger = Logger };
+
     /// <summary>Whether a bug of the planner fails the query, instead of running it as one task. Tests and their child processes
     /// inherit the variable.</summary>
     internal bool IsStrict { get; init; } = Environment.GetEnvironmentVariable("PIPELINE_STRICT_PLANNER") == "true";
@@ -128,6 +134,7 @@ public sealed class QueryPlanner
         binder.Parser.IsForGenerated = IsForGenerated;
         var query = await binder.Parser.ParseAsync(sql, cancellationToken);
         new SqlChecker(sql, tables).Check(query);
+        if (Distribution is not null) ResultDistribution.EnsureUnordered(query);
         if (OpenPivots.AreIn(query))
             throw new SqlException(SqlErrorKind.Forbidden, "Here, PIVOT needs a list of values: PIVOT … ON column IN (…).");
         foreach (var table in tables.Where(t => Reads(query, t))) binder.AddTable(table.Name, table.Columns);
@@ -146,6 +153,12 @@ public sealed class QueryPlanner
         }
 
         var result = await binder.BindAsync(sql, cancellationToken);
+        if (Distribution is { By.Count: > 0 })
+        {
+            sql = Distribution.Sort(sql, result);
+            query = await binder.Parser.ParseGeneratedAsync(sql, cancellationToken);
+            result = await binder.BindAsync(sql, cancellationToken);
+        }
 
         var reads = new List<TableRead>();
         var read = new List<TableSchema>();
@@ -159,9 +172,9 @@ public sealed class QueryPlanner
 
         var functions = new FunctionRewriter(binder, tables, _time);
         var volatility = await functions.RewriteAsync(query, cancellationToken);
-        var reason = functions.WhyOneTask
-            ?? (large is null ? TooSmall
-                : measure is null && !Reads(query, large) ? $"the query does not read {large.Name}" : null);
+        var reason = functions.WhyOneTask;
+        if (large is null && Distribution is null) reason ??= TooSmall;
+        if (large is not null && measure is null && !Reads(query, large)) reason ??= $"the query does not read {large.Name}";
         var plan = new QueryPlan(sql, result, reads, null, reason) { IsDeterministic = volatility is null && !functions.UsesTime };
         if (SkipsPruning) return plan;
         var hasConditions = query.Everything().Any(node => node["where_clause"] is not null || node["condition"] is not null);
@@ -178,8 +191,8 @@ public sealed class QueryPlanner
             if (Shortcuts is not null && functions.WhyOneTask is null && TakeShortcut(plan, logical, Shortcuts) is { } quick) return quick;
             if (reason is not null) return plan;
             var sizes = measure is null ? TableSizes.Unmeasured(large!.Name) : await measure(plan.Reads);
-            if (!reads.Exists(table => sizes.IsSplit(table.Table))) return plan with { Reason = TooSmall };
-            var split = logical.Split(sizes, result, isRandom: volatility is not null);
+            if (Distribution is null && !reads.Exists(table => sizes.IsSplit(table.Table))) return plan with { Reason = TooSmall };
+            var split = logical.Split(sizes with { Distribution = Distribution }, result, isRandom: volatility is not null);
             return plan with { Split = split, Bottlenecks = logical.Bottlenecks };
         }
         catch (CannotSplitException e)

@@ -46,7 +46,7 @@ internal abstract class StatementHandler
     public Role RoleOf(BatchSpec spec)
     {
         if (WhyOperator(spec) is not null) return Role.Operator;
-        return IsQuery && spec is { Output: null, Sink: null } ? Role.Analyst : Role.Submitter;
+        return IsQuery && spec is { Output: null, Sink: null, Apply: null } ? Role.Analyst : Role.Submitter;
     }
 
     /// <summary>The error for a user who is no operator; null if it needs none.</summary>

@@ -40,12 +40,12 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         return [.. (plan.Statement?.Returning?.Columns ?? plan.Written()).Select(c => new ResultColumn(c.Name, c.Type))];
     }
 
-    /// <summary>Opens a query's tables and inlines its views, once for a spec; null if it is a statement.</summary>
+    /// <summary>Opens a query's tables and inlines its views, once for a spec; null if it is a statement or has a function.</summary>
     internal async Task<LoweredJob?> LowerAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         if (spec.Find<LoweredJob>() is { } known) return known;
         var read = spec.Once(BatchSpec.Read);
-        if (!read.Handler.IsQuery) return null;
+        if (!read.Handler.IsQuery || read.Apply is not null) return null;
         spec.Keep(read with { Options = read.Options with { TaskSize = MostBytes } });
         var job = await planner.LowerAsync(spec, cancellationToken);
         spec.Keep(job);

@@ -26,7 +26,7 @@ internal sealed record LoweredJob(LoweredQuery Query, IReadOnlyList<OpenTable> O
 
     /// <summary>Whether it only returns rows, and reads no connection.</summary>
     public bool IsPlainQuery => Faults.Count == 0
-        && Query.Spec is { Output: null, Sink: null, Score: null, Checks: null, IsIncremental: false }
+        && Query.Spec is { Output: null, Sink: null, Score: null, Apply: null, Checks: null, IsIncremental: false }
         && !Query.Spec.Tables.Any(table => ConnectedName.Is(table.Value.Name));
 
     /// <summary>Whether its files are so few and so near that pruning them would take longer than giving all to DuckDB.</summary>

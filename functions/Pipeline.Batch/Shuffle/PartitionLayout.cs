@@ -24,14 +24,16 @@ internal static class PartitionLayout
     /// <param name="partitions">How many partitions there are.</param>
     /// <param name="options">Those of the job.</param>
     /// <param name="cores">How many cores the tasks should keep busy.</param>
+    /// <param name="minTasks">The min number of tasks, if so many partitions have rows.</param>
     public static IReadOnlyList<IReadOnlyList<PartitionShare>> Deal(
-        IReadOnlyList<(ShuffledTable Table, IReadOnlyList<long[]> Bytes)> tables, int partitions, BatchOptions options, int cores = 1) =>
+        IReadOnlyList<(ShuffledTable Table, IReadOnlyList<long[]> Bytes)> tables, int partitions, BatchOptions options, int cores = 1,
+        int minTasks = 1) =>
         Deal([.. tables.Select(own => new ShuffleSizes(own.Table, p => [.. own.Bytes.Select(task => task[p])]))],
-            partitions, options, cores);
+            partitions, options, cores, minTasks);
 
     /// <summary>The same for shuffles of which not every task writes every partition.</summary>
     public static IReadOnlyList<IReadOnlyList<PartitionShare>> Deal(
-        List<ShuffleSizes> tables, int partitions, BatchOptions options, int cores)
+        List<ShuffleSizes> tables, int partitions, BatchOptions options, int cores, int minTasks = 1)
     {
         if (options.ShufflePartitions is not null) // Whoever asks for a number means it.
             return [.. Enumerable.Range(0, partitions).Select(p => (IReadOnlyList<PartitionShare>)[new PartitionShare(p)])];
@@ -40,6 +42,7 @@ internal static class PartitionLayout
         if (tables is [{ Table.Ranges: > 0 } ranges]) return InOrder(ranges, partitions, even);
         var shares = Enumerable.Range(0, partitions).SelectMany(p => Split(tables, p, even)).Where(s => s.Bytes > 0).OrderByDescending(s => s.Bytes).ToList();
         var wanted = TaskPacking.FillWaves((int)((shares.Sum(s => s.Bytes) + even - 1) / even), total, cores);
+        wanted = Math.Max(wanted, minTasks);
         var tasks = Enumerable.Range(0, Math.Clamp(wanted, 1, Math.Max(1, shares.Count))).Select(_ => new List<PartitionShare>()).ToList();
         var loads = new PriorityQueue<int, (long Bytes, int Task)>(tasks.Select((_, i) => (i, (0L, i))));
         foreach (var (share, bytes) in shares)

@@ -50,7 +50,8 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         if (RelayLayout.Of(reduce, inputs.ConvertAll(input => (input.Stage, input.Bytes)), plan.Options) is { } relays)
             return new StageLayout(0) { Relays = (await plans.WriteAsync(stage.JobRun, relays, ct, RelaysName(stage.Stage))).Tasks.Count };
         var shares = PartitionLayout.Deal(
-            inputs.ConvertAll(input => (input.Table, input.Bytes)), reduce.Partitions, plan.Options, Math.Max(1, plan.Cores));
+            inputs.ConvertAll(input => (input.Table, input.Bytes)), reduce.Partitions, plan.Options, Math.Max(1, plan.Cores),
+            plan.Apply is { } apply && plan.MakesResult(reduce) ? apply.Distribution.Tasks : 1);
         return await StoreAsync(stage, shares, Name(stage.Stage), ct);
     }
 

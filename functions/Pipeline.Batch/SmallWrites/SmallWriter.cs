@@ -29,7 +29,7 @@ internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, Time
         BatchPlan plan, JobRun run, RelationCatalog relations, bool isNew, CancellationToken ct)
     {
         if (plan is { Stages.Count: 0, Checks: null, Target.IsQuick: true }) return await StoreAsync(plan, run, ct);
-        if (plan is not { Stages.Count: 0, Score: null, Target: ISmallWriteTarget target, Output.Dataset: var dataset }
+        if (plan is not { Stages.Count: 0, Score: null, Apply: null, Target: ISmallWriteTarget target, Output.Dataset: var dataset }
             || plan.Statement?.Returning is not null || target.BytesOf(plan) > MaxBytes || await relations.HasPseudonymsAsync(dataset, ct))
             return (await plans.WriteAsync(run, plan, ct), null);
 

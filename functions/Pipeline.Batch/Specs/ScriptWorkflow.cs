@@ -11,7 +11,7 @@ internal static class ScriptWorkflow
     private const string StepName = "statement";
 
     private static readonly string[] s_ofEach = ["options", SqlSession.SearchPathField, SqlSession.IdField];
-    private static readonly string[] s_ofLast = ["output", "sink", "score", "checks"];
+    private static readonly string[] s_ofLast = ["output", "sink", "score", "apply", "distribute", "checks"];
 
     /// <summary>Changes the job's spec.</summary>
     /// <exception cref="SpecException">A statement is invalid or not supported.</exception>

@@ -52,7 +52,7 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
         }
 
         var result = await lowering.DescribeAsync(job, spec.Handler.OutlineOf(spec) ?? spec.Query, ct);
-        if (spec.Output is not { } output || spec.Score is not null) return null;
+        if (spec.Output is not { } output || spec is not { Score: null, Apply: null }) return null;
         var keeps = spec.Statement is CreateStatement { IfNotExists: true } or CatalogStatement { IsConditional: true }
             or ViewStatement { Action: ViewAction.CreateIfNotExists };
         IReadOnlyList<ColumnSchema> before = [];

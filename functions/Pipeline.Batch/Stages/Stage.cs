@@ -15,7 +15,7 @@ internal enum StageKind
     Compact = 9,
     Convert = 10,
 
-    // Earlier versions would run these three like the plain stage, and lose rows or their order. They reject the numbers instead.
+    // Earlier versions would run the following like the plain stage, and lose rows or their order. They reject the numbers instead.
 
     /// <summary>A scan of remote files that may have <see cref="StageBundles"/>.</summary>
     BundledScan = 11,
@@ -25,6 +25,12 @@ internal enum StageKind
 
     /// <summary>A write stage whose tasks each read only some of the tasks before them.</summary>
     SharedWrite = 13,
+
+    /// <summary>A scan that writes the result of a <see cref="PlannedApply"/>.</summary>
+    ApplyingScan = 14,
+
+    /// <summary>A reduce stage that does so.</summary>
+    ApplyingReduce = 15,
 }
 
 /// <summary>A stage of a plan: tasks that do the same with different rows.</summary>
@@ -55,8 +61,8 @@ internal abstract record Stage : BatchStage
         StageKind.SortRuns => new SortRunsStage(stored),
         StageKind.Compact => new CompactStage(stored),
         StageKind.Convert => new ConvertStage(stored),
-        StageKind.BundledScan => new ScanStage(stored) { Kind = StageKind.BundledScan },
-        StageKind.RangeReduce => new ReduceStage(stored) { Kind = StageKind.RangeReduce },
+        StageKind.BundledScan or StageKind.ApplyingScan => new ScanStage(stored) { Kind = stored.Kind },
+        StageKind.RangeReduce or StageKind.ApplyingReduce => new ReduceStage(stored) { Kind = stored.Kind },
         StageKind.SharedWrite => new WriteStage(stored) { Kind = StageKind.SharedWrite },
         var kind => throw new NotSupportedException($"Stage '{stored.Title}' is of kind {kind}, which needs a newer version of the app."),
     };

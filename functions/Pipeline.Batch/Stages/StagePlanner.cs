@@ -13,18 +13,31 @@ internal sealed class StagePlanner(
     // However little a shuffle is expected to emit, it has a partition for this many of the tasks that write it.
     private const int WritersPerPartition = 16;
 
+    // Groups hash unevenly. With several partitions each, tasks can be balanced.
+    private const int PartitionsPerApplyTask = 4;
+
     private readonly List<Stage> _stages = [];
     private readonly Dictionary<string, long> _bytes = [];
     private readonly ILookup<string, (ScanBlock Reader, ShuffledTable Table)> _shuffles =
         split.Blocks.SelectMany(block => block.Shuffled.Select(table => (block, table))).ToLookup(read => read.table.Read.Table);
+
+    /// <summary>That of the job's <see cref="ApplySpec"/>; null if it has none.</summary>
+    public ResultDistribution? Distribution { get; init; }
 
     public async Task<List<Stage>> PlanAsync(CancellationToken cancellationToken)
     {
         foreach (var input in split.FinalInputs) await AddAsync(input, cancellationToken);
         SetPartitions();
         if (split.IsSorted) AddSort();
-        return _stages;
+        return Distribution is null ? _stages : _stages.ConvertAll(MarkApplying);
     }
+
+    private static Stage MarkApplying(Stage stage) => stage switch
+    {
+        ScanStage { Block.IsIntermediate: false } => stage with { Kind = StageKind.ApplyingScan },
+        ReduceStage { Block.IsIntermediate: false } => stage with { Kind = StageKind.ApplyingReduce },
+        _ => stage,
+    };
 
     private async Task AddAsync(string name, CancellationToken cancellationToken)
     {
@@ -88,6 +101,8 @@ internal sealed class StagePlanner(
                 _stages.Where(stage => writers.Contains(stage.Name)).Sum(stage => stage.Tasks.Count) / WritersPerPartition,
                 PartitionsFor(reader.Shuffled.Sum(BytesOf)));
             if (reader.Shuffled is [{ Ranges: > 0 and var ranges }]) wanted = ranges;
+            if (Distribution is not null && !reader.IsIntermediate && options.ShufflePartitions is null)
+                wanted = Math.Max(wanted, Math.Min(PartitionsPerApplyTask * Distribution.Tasks, maxDirectPartitions));
             var related = groups.FindAll(group => group.Stages.Overlaps(writers));
             groups.RemoveAll(related.Contains);
             groups.Add(([.. writers, .. related.SelectMany(group => group.Stages)],

@@ -86,8 +86,14 @@ internal abstract class JobTarget
 /// <summary>A SELECT that has only its result, which its tasks have written.</summary>
 internal sealed class ResultTarget : JobTarget
 {
-    public override Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) =>
-        Task.FromResult<string[]>([]);
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        if (plan.Apply is not PlannedFiles files) return [];
+        var parts = plan.ResultFiles(run);
+        var result = new DistributedResult(BatchFiles.Parts(run), parts, files.Distribution.Tasks, plan.Sources!, files.IsTemporary);
+        await result.WriteAsync(publisher.Store, run.JobId, ct);
+        return [];
+    }
 }
 
 /// <summary>What a target is checked against.</summary>

@@ -24,12 +24,15 @@ public sealed class BatchTaskRunner
         (_store, _publisher, _partitioned, _layouts) = (store, publisher, partitioned, layouts);
         _pruner = new RuntimePruner(inputs, sessions);
         _bundler = new SplitBundler(inputs, layouts);
-        _queries = new QueryTasks(new TaskWriter(store, inputs, scoring, shuffles, sessions), inputs, partitioned, sorted, divided);
+        Writer = new TaskWriter(store, inputs, scoring, shuffles, sessions);
+        _queries = new QueryTasks(Writer, inputs, partitioned, sorted, divided);
         _final = new FinalTask(store, inputs, publisher, _queries, new DriftCheck(store, scoring.Notifier));
     }
 
     /// <summary>Writes to tables.</summary>
     internal BatchPublisher Publisher => _publisher;
+
+    internal TaskWriter Writer { get; }
 
     private TableConverter Converter => field ??= new(_publisher.Datasets, _publisher.Tables);
 

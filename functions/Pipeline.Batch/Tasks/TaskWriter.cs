@@ -25,6 +25,8 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
     // The rows of the running task that lie outside its model's training range.
     private static readonly AsyncLocal<StrongBox<long>?> s_outsideRange = new();
 
+    public BatchFunctions Functions { get; set; } = BatchFunctions.None;
+
     /// <summary>The folder beside a task's local file, for a file per partition.</summary>
     public static string PartitionsFolder(string file) => Path.ChangeExtension(file, null) + Path.DirectorySeparatorChar;
 
@@ -70,21 +72,17 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
         }, _ => shuffles.WriteAsync(task, files, ct), ct);
     }
 
-    /// <summary>Writes rows of the result to a local file, scored if the job has a model.</summary>
+    /// <summary>Writes rows of the result to a local file, after the job's function or model.</summary>
     public async Task<long> WriteResultAsync(
         BatchPlan plan, TaskOutput output, DuckDbSession session, string sql, string path, CancellationToken ct)
     {
-        var compression = plan.Output?.Compression ?? BatchOutputSpec.DefaultCompression;
+        if (plan.Apply is PlannedFunction function) return await Functions.WriteAsync(plan, function, session, sql, path, ct);
+        if (plan.Apply is PlannedFiles files) return await files.WriteAsync(session, sql, plan.ResultColumns, path, ct);
         if (plan.Score is not { } score)
-        {
-            // What goes on to a dataset has the types that other programs read in one.
-            var columns =
-                plan.Output is null ? ParquetCarrier.StoredColumns(plan.ResultColumns) : DeltaTypes.StoredColumns(plan.ResultColumns);
-            return (await session.WriteAsync(sql, columns, path, compression, [], ct)).Sum(file => file.Rows);
-        }
+            return (await session.WriteAsync(sql, plan.Stored(), path, plan.Compression, [], ct)).Sum(file => file.Rows);
 
         var rows = await session.WriteResultAsync(sql, plan.ResultColumns, path, "snappy", [], ct);
-        var (outside, drift) = await scoring.ScoreAsync(score, plan.ResultColumns, path, compression, ct);
+        var (outside, drift) = await scoring.ScoreAsync(score, plan.ResultColumns, path, plan.Compression, ct);
         s_outsideRange.Value?.Value += outside;
         if (drift is not null)
             await DriftCheck.SaveAsync(store, output, drift, ct);

@@ -58,6 +58,7 @@ internal static class ClrTypes
 
     private static string? PlainTypeOf(Type type) => s_plain.GetValueOrDefault(Nullable.GetUnderlyingType(type) ?? type);
 
-    private static string NameOf(PropertyInfo property) =>
+    /// <summary>The name of a property in SQL.</summary>
+    public static string NameOf(PropertyInfo property) =>
         property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.SnakeCaseLower.ConvertName(property.Name);
 }

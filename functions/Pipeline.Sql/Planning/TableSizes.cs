@@ -90,6 +90,9 @@ public sealed record TableSizes(IReadOnlyDictionary<string, TableSize> Tables, b
     /// <summary>The columns of the result by which its dataset is partitioned.</summary>
     internal IReadOnlyList<string> OutputPartitions { get; init; } = [];
 
+    /// <summary>How the result must be spread over tasks; null leaves that to the planner.</summary>
+    internal ResultDistribution? Distribution { get; init; }
+
     /// <summary>Sizes for a caller that has none: one table is split, and all others are small.</summary>
     internal static TableSizes Unmeasured(string large) => new(
         new Dictionary<string, TableSize>(StringComparer.OrdinalIgnoreCase) { [large] = s_none with { Bytes = 1L << 30, Tasks = 100 } },

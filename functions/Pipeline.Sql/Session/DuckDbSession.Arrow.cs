@@ -20,66 +20,49 @@ public sealed partial class DuckDbSession
     internal Task<long> WriteArrowAsync(string query, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
     {
         var sql = ArrowColumns.Select(query, columns);
-        return SuperviseAsync(stop => Run(sql, () => WriteArrow(sql, columns, path, stop), stop), cancellationToken);
+        return StreamAsync(sql, (result, stop) => WriteArrow(result, columns, path, stop), cancellationToken);
     }
 
-    private long WriteArrow(string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
+    private static long WriteArrow(
+        StreamingResult result, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
     {
-        if (NativeMethods.PreparedStatements.DuckDBPrepare(Connect().NativeConnection, sql, out var statement) != DuckDBState.Success)
-            throw Failed(NativeMethods.PreparedStatements.DuckDBPrepareError(statement));
-        using var prepared = statement;
-        var state = NativeMethods.PreparedStatements.DuckDBExecutePreparedStreaming(prepared, out var result);
-        try
-        {
-            if (state != DuckDBState.Success) throw Failed(NativeMethods.Query.DuckDBResultError(ref result));
-            using var options = NativeMethods.Arrow.DuckDBResultGetArrowOptions(ref result);
-            var schema = ArrowColumns.Describe(SchemaOf(ref result, options), columns);
-            using var file = File.Create(path);
-            using var writer = new ArrowFileWriter(file, schema);
-            writer.WriteStart();
-            var start = file.Position;
-            var (batches, rows) = (new List<RecordBatch>(), 0);
-            var totalRows = 0L;
-            while (BatchOf(result, options, schema) is { } batch)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                batches.Add(batch);
-                rows += batch.Length;
-                totalRows += batch.Length;
-                if (rows >= RowsPerBatch) Flush();
-            }
-
-            if (NativeMethods.Query.DuckDBResultError(ref result) is { Length: > 0 } error) throw Failed(error);
-            Flush();
-            if (file.Position == start)
-            {
-                // The file's writer puts the schema before the first batch. Readers of the stream within the file need it without one, too.
-                using var empty = new ArrowStreamWriter(file, schema, leaveOpen: true);
-                empty.WriteStart();
-            }
-
-            writer.WriteEnd();
-            return totalRows;
-
-            void Flush()
-            {
-                if (rows == 0) return;
-                using var whole = batches is [var only] ? only : new RecordBatch(schema, schema.FieldsList.Select((_, i) => ArrowArrayConcatenator.Concatenate([.. batches.Select(b => b.Column(i))])), rows);
-                writer.WriteRecordBatch(whole);
-                foreach (var written in batches) written.Dispose();
-                batches.Clear();
-                rows = 0;
-            }
-        }
-        finally
-        {
-            NativeMethods.Query.DuckDBDestroyResult(ref result);
-        }
-
-        Exception Failed(string message)
+        using var options = NativeMethods.Arrow.DuckDBResultGetArrowOptions(ref result.Native);
+        var schema = ArrowColumns.Describe(SchemaOf(ref result.Native, options), columns);
+        using var file = File.Create(path);
+        using var writer = new ArrowFileWriter(file, schema);
+        writer.WriteStart();
+        var start = file.Position;
+        var (batches, rows) = (new List<RecordBatch>(), 0);
+        var totalRows = 0L;
+        while (BatchOf(result, options, schema) is { } batch)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return Translate(message);
+            batches.Add(batch);
+            rows += batch.Length;
+            totalRows += batch.Length;
+            if (rows >= RowsPerBatch) Flush();
+        }
+
+        Flush();
+        if (file.Position == start)
+        {
+            // The file's writer puts the schema before the first batch. Readers of the stream within the file need it without one, too.
+            using var empty = new ArrowStreamWriter(file, schema, leaveOpen: true);
+            empty.WriteStart();
+        }
+
+        writer.WriteEnd();
+        return totalRows;
+
+        void Flush()
+        {
+            if (rows == 0) return;
+            using var whole = batches is [var only] ? only : new RecordBatch(schema, schema.FieldsList.Select((_, i) =>
+                ArrowArrayConcatenator.Concatenate([.. batches.Select(b => b.Column(i))])), rows);
+            writer.WriteRecordBatch(whole);
+            foreach (var written in batches) written.Dispose();
+            batches.Clear();
+            rows = 0;
         }
     }
 
@@ -114,10 +97,10 @@ public sealed partial class DuckDbSession
         }
     }
 
-    private static unsafe RecordBatch? BatchOf(DuckDBResult result, DuckDBArrowOptions options, Schema schema)
+    private static unsafe RecordBatch? BatchOf(StreamingResult result, DuckDBArrowOptions options, Schema schema)
     {
-        using var chunk = NativeMethods.Query.DuckDBFetchChunk(result);
-        if (chunk.IsInvalid || NativeMethods.DataChunks.DuckDBDataChunkGetSize(chunk) == 0) return null;
+        using var chunk = result.Fetch();
+        if (chunk is null) return null;
         var array = CArrowArray.Create();
         try
         {

@@ -8,7 +8,7 @@ namespace Pipeline.Sql;
 public sealed partial class DuckDbSession
 {
     /// <summary>For files that only this app reads, soon and once: version 2's encodings take half the time of the first one's, and less room.</summary>
-    private const string ShortLived = "PARQUET_VERSION v2, WRITE_BLOOM_FILTER false, COMPRESSION snappy";
+    internal const string ShortLived = "PARQUET_VERSION v2, WRITE_BLOOM_FILTER false, COMPRESSION snappy";
 
     /// <summary>For many files of a few thousand rows.</summary>
     private const string SmallFiles = ShortLived + ", DICTIONARY_SIZE_LIMIT 1, USE_TMP_FILE false";
@@ -148,11 +148,12 @@ public sealed partial class DuckDbSession
     /// <summary>
     /// Runs a query into one Parquet file, as <see cref="WriteResultAsync"/> does. The footer names the types that Parquet lacks.
     /// </summary>
-    internal async Task<long> WriteTypedAsync(string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken ct)
+    internal async Task<long> WriteTypedAsync(
+        string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken ct, string encoding = "COMPRESSION zstd")
     {
         var stored = ParquetCarrier.StoredColumns(columns);
         var lacking = ParquetCarrier.WithStoredNames(columns).Except(stored).Select(c => (ParquetCarrier.TypeKey(c.Name), c.Type)).ToList();
-        var options = $"COMPRESSION zstd, USE_TMP_FILE false{(lacking.Count == 0 ? "" : $", KV_METADATA {SqlText.Struct(lacking)}")}";
+        var options = $"{encoding}, USE_TMP_FILE false{(lacking.Count == 0 ? "" : $", KV_METADATA {SqlText.Struct(lacking)}")}";
         return (await CopyAsync(sql, stored, stored.Select(c => c.Type), path, options, ct)).Sum(file => file.Rows);
     }
 

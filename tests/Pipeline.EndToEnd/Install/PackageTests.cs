@@ -64,6 +64,10 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
         Assert.Matches(@"Failed:\s+0, Passed:\s+3,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
         var job = await RunAsync("dotnet", app, "run", "--no-build", "--project", "src/Heat.Local", "--", "run", "jobs/rod.json", "--output", "csv");
         ShownOutput.FirstOf("functions/Pipeline.Simulation/PROGRAMS.md").AssertMatches(job.Out);
+        string[] local = ["run", "--no-build", "--project", "src/Heat.Local", "--"];
+        await RunAsync("dotnet", app, [.. local, "run", "jobs/fares.json"]);
+        var tariffs = await RunAsync("dotnet", app, [.. local, "query", "from tariffs order by zone", "--output", "csv"]);
+        ShownOutput.FirstOf("functions/Pipeline.Batch/Apply/README.md").AssertMatches(tariffs.Out);
         // The OpenAPI document needs the modules' XML documentation.
         Assert.True(File.Exists(Path.Combine(app, "src/Heat.Local/bin/Debug/net10.0/Pipeline.Jobs.xml")));
 
@@ -74,6 +78,7 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
         AzurePackage.AssertComplete(published);
         await using var azure = await RunningApp.StartAsync(worker: published);
         Assert.NotEmpty((await azure.RunAsync(await File.ReadAllTextAsync(Path.Combine(app, "jobs/rod.json")))).Rows);
+        Assert.Equal(2, (await azure.RunAsync(await File.ReadAllTextAsync(Path.Combine(app, "jobs/fares.json")))).Rows.Count);
         var libraries = JsonNode.Parse(await azure.Http.GetStringAsync(new Uri("api/diagnostics/libraries", UriKind.Relative)))!;
         Assert.All(libraries["libraries"]!.AsArray(), library => Assert.True((bool)library!["works"]!, library.ToJsonString()));
     }

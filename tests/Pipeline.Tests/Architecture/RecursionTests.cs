@@ -38,7 +38,7 @@ public sealed partial class RecursionTests
         "FunctionCatalog.Readable",
         "JsonInputContext.ToEngine", "ProtocolFailures", "PurgeRequest.Purge", "RewindPlan.Make", "RewindRequest.All",
         "RoundRunner.BringToAsync", "SchemaFacts", "SchemaFields.Add", "SchemaWriter", "TemplateWriter", "UsageFaults.Path",
-        "WorkerFailureException.Read",
+        "WorkerFailureException.Read", "VectorCodec", "VectorCodec`1",
 
         // They schedule the next call, which starts on another stack.
         "ActivityDispatcher.Engage", "ConsumerGroup.Rebalance", "EntityDirectory.Deliver", "PartitionWorker.PostAsync",

@@ -17,12 +17,16 @@ internal sealed class BatchBed : IDisposable
     /// <param name="models">What scores rows.</param>
     /// <param name="over">Puts a layer over the store.</param>
     /// <param name="settings">More settings, such as connections.</param>
-    public BatchBed(IRowScorers? models = null, Func<IObjectStore, IObjectStore>? over = null, Dictionary<string, string?>? settings = null)
+    /// <param name="configure">Adds services.</param>
+    public BatchBed(
+        IRowScorers? models = null, Func<IObjectStore, IObjectStore>? over = null, Dictionary<string, string?>? settings = null,
+        Action<IServiceCollection>? configure = null)
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(
             new Dictionary<string, string?>(settings ?? []) { [ObjectStoreFactory.StoreRootKey] = Folder.Path }).Build();
         var services = new ServiceCollection().AddSingleton(TimeProvider.System).AddSingleton<IConfiguration>(configuration);
         PostgresDatabases.Register(services, configuration);
+        configure?.Invoke(services);
         if (over is not null)
             services.AddSingleton(over(ObjectStoreFactory.Create(configuration)));
         _services = services.AddPipelineStorage(configuration).AddJobs().AddBatch()

@@ -29,8 +29,9 @@ internal sealed class StageBuilder(Distributor distributor)
     public SplitQuery Build(PlanNode plan, IReadOnlyList<PlanColumn> partitionBy)
     {
         var names = plan.Columns.Select((_, i) => SplitNames.Column(i)).ToList();
-        var (rows, sorted) = PlaceResult(plan);
-        if (sorted is null) rows = new LargeSortRule(distributor).Cluster(rows, partitionBy);
+        var distribution = Exchanges.Sizes.Distribution;
+        var (rows, sorted) = distribution is { By: [] } ? (Spread(plan, distribution.Tasks), null) : PlaceResult(plan);
+        if (sorted is null && distribution is null) rows = new LargeSortRule(distributor).Cluster(rows, partitionBy);
         var parts = rows.IsSingle ? [] : rows.Fragments.Select(AsResultPart).ToList();
         foreach (var part in parts) _byNode[part] = Add(part, new StageWriter(this, part.Input, part.Tasks), isResult: true);
         var final = new StageWriter(this, rows.IsSingle ? rows.Plan : SetNode.Concat(parts), 0);
@@ -61,6 +62,8 @@ internal sealed class StageBuilder(Distributor distributor)
 
         if (plan is not SortNode { Limit: "" } sort) return (distributor.Place(plan), null);
         var input = distributor.Place(sort.Input);
+        if (Exchanges.Sizes.Distribution is { By.Count: var keys })
+            return (Exchanges.Hash(input, Exchanges.KeysOf(sort.Keys.Take(keys).Select(key => key.Value))).Then(sort), null);
         var hasPlaces = sort.Keys.SelectMany(key => key.Value.Columns).All(column => Ordering.HasPlace(column.Type));
         if (input.IsSingle || !hasPlaces || (input.Fragments.Count > 1 && Exchanges.FitsOneTask(input)))
             return (distributor.PlaceSort(sort, input), null);
@@ -68,6 +71,13 @@ internal sealed class StageBuilder(Distributor distributor)
         if (input.Fragments.Count > 1) input = Exchanges.Hash(input, Exchanges.KeysOf(input.Plan.Columns.Select(SqlExpr.Of)));
         sort = sort with { Input = new ExchangeNode(input.Plan, input.Tasks, []) };
         return (new Placement(sort), Exchanges.Sizes.MayShuffle && Exchanges.FitsOneTask(input) ? null : sort);
+    }
+
+    // Unlike round-robin, a hash sends a row to the same task when a lost shuffle is recomputed.
+    private Placement Spread(PlanNode plan, int minTasks)
+    {
+        var rows = distributor.Place(plan);
+        return rows.Tasks >= minTasks ? rows : Exchanges.Hash(rows, Exchanges.KeysOf(plan.Columns.Select(SqlExpr.Of)));
     }
 
     // Only blocks write parts of the result.

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Batch;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -24,12 +25,12 @@ internal sealed class SmallInstance : IDisposable
     private readonly Random _random = new(TestTier.Seed(1));
     private bool _mayKill;
 
-    public SmallInstance()
+    public SmallInstance(Action<IServiceCollection>? configure = null)
     {
         _disk = new ProcessFolder(_temp.Path);
         _bed = new BatchBed(
             over: inner => new FaultyStore(new CountingStore(inner)) { Before = BeforeAsync },
-            settings: new() { ["PipelineTaskDisk"] = $"{DiskBytes >> 10}KB" });
+            settings: new() { ["PipelineTaskDisk"] = $"{DiskBytes >> 10}KB" }, configure: configure);
         _bed.Get<BatchPlanner>().MaxDirectPartitions = 16;
     }
 
@@ -65,11 +66,12 @@ internal sealed class SmallInstance : IDisposable
     }
 
     /// <summary>Runs a job as its orchestration does, and returns its outcome, which has its first error.</summary>
-    public async Task<BatchOutcome> RunAsync(string sql)
+    public async Task<BatchOutcome> RunAsync(string sql, object? apply = null)
     {
         TaskFolder.UseDisk(_disk, DiskBytes);
         Tasks.Clear();
-        var run = await _bed.SubmitAsync(sql, new { options = new { taskSize = TaskBytes } });
+        var options = new { taskSize = TaskBytes };
+        var run = await _bed.SubmitAsync(sql, apply is null ? new { options } : (object)new { options, apply });
         var shape = await _bed.Activities.PlanBatch(run, default);
         Assert.True(shape.Error is null, $"{shape.Error}");
         foreach (var (index, stage) in shape.Stages.Index())

@@ -2,6 +2,7 @@ using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline;
+using Pipeline.Batch;
 using Pipeline.Simulation;
 using Pipeline.Sql;
 
@@ -15,6 +16,7 @@ public static class App
     {
         PipelineApp.Configure(builder, configuration);
         builder.Services.AddSingleton<ProgramDefinition, RodDefinition>();
+        builder.Services.AddBatchFunction("fit", Fares.Fit);
         SqlFunctions.AddScalar("domain_of", TextFunctions.DomainOf);
         SqlFunctions.AddTable("words", TextFunctions.Words);
     }
