@@ -61,6 +61,7 @@ internal sealed class CommandJobKind(
             .. folders.OfType<string>().Concat(command.Tables.Select(table => table.Value.Name)).Select(DataUse.Dataset),
             command.Model is { } model ? DataUse.Model(model.Split('/')[0]) : null,
             command.From is { } job ? DataUse.Result(job) : null,
+            command.Each.Result is { } query ? DataUse.Result(query) : null,
             .. command.FilesFrom.Select(DataUse.Result),
         ];
         return [.. inputs.OfType<string>().Distinct()];

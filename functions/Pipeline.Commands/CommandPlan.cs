@@ -2,7 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Pipeline.Jobs;
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Commands;
 
@@ -26,6 +28,13 @@ internal sealed record CommandPlan(
 
     /// <summary>The datasets and models that its outputs are made from; null in a plan of version 1.2.</summary>
     public IReadOnlyList<string>? Sources { get; init; }
+
+    /// <summary>The result whose files its tasks share; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DistributedResult? Result { get; init; }
+
+    /// <summary>The lineage of that result, and of those that its earlier steps have read; null in a plan of version 1.3.</summary>
+    public IReadOnlyList<DataSource>? ResultSources { get; init; }
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
 

@@ -49,6 +49,7 @@ internal sealed class CommandPlanner(
             }),
             ProgramVersion = VersionOfProgram(spec, context),
             Sources = [.. inputs.Where(input => !DataUse.IsResult(input)).Union(upstream.Sources)],
+            ResultSources = [.. upstream.ResultSources.Union(plan.Result?.Sources ?? [])],
             Warnings = warnings,
         };
     }
@@ -128,6 +129,12 @@ internal sealed class CommandPlanner(
             var files = await search.FindAsync(CommandPlan.Fill(each, spec), "/each/file", ct);
             axes.Add([.. files.Select(file => new CommandTask(file.Path, Placeholders.OfFile(file.Path, spec), [file]))]);
         }
+        DistributedResult? result = null;
+        if (spec.Each.Result is { } job)
+        {
+            (result, var shares) = await new ResultTasks(store).ListAsync(job, ct);
+            axes.Add(shares);
+        }
         foreach (var (name, dataset) in spec.Tables)
         {
             if (await FindTableAsync(name, dataset, faults, ct) is not { } table)
@@ -147,7 +154,10 @@ internal sealed class CommandPlanner(
         axes.Add([.. Enumerable.Repeat(new CommandTask("", new Dictionary<string, string>(), []), spec.Each.Count ?? 1)]);
         if (axes.Aggregate(1.0, (count, axis) => count * axis.Count) is > CommandFields.MaxTasks and var tasks)
             faults.Add(new SpecFault("/each", $"There are {tasks:N0} tasks; the limit is {CommandFields.MaxTasks:N0}. Split the job."));
-        return new CommandPlan(spec, shared, faults.Count > 0 ? [] : axes.OrderBy(axis => axis.Count > 0).Aggregate(Combine), columns);
+        return new CommandPlan(spec, shared, faults.Count > 0 ? [] : axes.OrderBy(axis => axis.Count > 0).Aggregate(Combine), columns)
+        {
+            Result = result,
+        };
     }
 
     private static IReadOnlyList<CommandTask> Combine(IReadOnlyList<CommandTask> left, IReadOnlyList<CommandTask> right) =>

@@ -84,7 +84,7 @@ internal sealed class InputStager(IObjectStore store, FooterReader footers, Parq
         }
     }
 
-    // A program sees files, not the table's log: so they must have the table's current columns, and no deleted rows.
+    // A program sees files, not the table's log: so they must have the table's current columns and types, and no deleted rows.
     private async Task<bool> TryRewriteAsync(InputFile file, IReadOnlyList<ColumnSchema> columns, string target, CancellationToken ct)
     {
         var footer = await footers.ReadAsync(file.Source!, ct);
@@ -97,7 +97,7 @@ internal sealed class InputStager(IObjectStore store, FooterReader footers, Parq
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         session.AddTable(new TableSchema("file", columns), [local.ToFile([], [])]);
         session.Confine(copy);
-        await session.WriteAsync("SELECT * FROM file", DeltaTypes.StoredColumns(columns), copy, "snappy", [], ct);
+        await session.WriteTypedAsync("SELECT * FROM file", columns, copy, ct, "COMPRESSION snappy");
         await fetcher.EnsureUnchangedAsync(slice, local, ct);
         Directory.CreateDirectory(Path.GetDirectoryName(target)!);
         PortableFile.Move(copy, target);

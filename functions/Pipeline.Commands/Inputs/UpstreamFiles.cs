@@ -16,6 +16,9 @@ internal sealed class UpstreamFiles(IObjectStore store, JobPlans plans)
     /// <summary>The datasets and models from which they were made.</summary>
     public HashSet<string> Sources { get; } = [];
 
+    /// <inheritdoc cref="CommandPlan.ResultSources"/>
+    public HashSet<DataSource> ResultSources { get; } = [];
+
     /// <exception cref="SpecException">The job has not completed, or was deleted.</exception>
     public async Task AddAsync(string job, CancellationToken ct)
     {
@@ -35,6 +38,7 @@ internal sealed class UpstreamFiles(IObjectStore store, JobPlans plans)
         }
         _inputs.UnionWith(inputs);
         Sources.UnionWith(plan.Sources ?? []);
+        ResultSources.UnionWith(plan.ResultSources ?? []);
         foreach (var glob in plan.Spec.NamedOutputs.Append(plan.Spec.Stdout).OfType<string>().Select(plan.Widen))
             _outputs[glob] = new FileGlob(glob);
     }

@@ -31,6 +31,8 @@ internal sealed class CommandCommitter(
                 output = await FinishAsync(run, plan.Spec, output, ct);
             await store.DeleteAllAsync(JobFiles.Container, run.Staged(), _ => true, ct);
             await store.DeleteAllAsync(JobFiles.Container, run.Gang(), _ => true, ct);
+            if (plan.Result is { IsTemporary: true } input)
+                await store.DeleteAllAsync(JobFiles.Results, input.Folder, _ => true, ct);
             return new CommandOutcome(output);
         }
         catch (Exception e) when (AfterCommit.IsOutage(e))
@@ -145,7 +147,9 @@ internal sealed class CommandCommitter(
         if (output.Dataset is not null)
         {
             var sources = (plan.Sources ?? CommandJobKind.InputsOf(plan.Spec)).Where(input => !DataUse.IsResult(input))
-                .Select(name => new DataSource(name));
+                .Select(name => new DataSource(name)).Concat(plan.ResultSources ?? []);
+            if (output.SameColumns && files.Exists(file => !file.IsEmpty))
+                files.RemoveAll(file => file.IsEmpty);
             statistics["rowsWritten"] = await dataset.CommitAsync(run, output, files, [.. sources], ct);
             return;
         }

@@ -7,17 +7,22 @@ namespace Pipeline.Commands;
 internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
 {
     /// <summary>Converts a table file, or checks a Parquet file.</summary>
-    /// <returns>A Parquet file.</returns>
-    public static async Task<string> ToParquetAsync(
+    /// <returns>A Parquet file; null if it has no columns, like that of an empty data frame.</returns>
+    public static async Task<(string File, ParquetFooter Footer)?> ToParquetAsync(
         string file, string path, KnownColumns known, TaskFolder scratch, CancellationToken ct)
     {
         if (TableFile.Is(path))
             file = (await TableFile.ConvertAsync(file, path, TextOptions.None, scratch, ct, known)).Parquet;
         else if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase))
             throw new InvalidDataException($"The output '{path}' is no table file ({TableFile.Formats}). Narrow output.files.");
-        await FooterReader.ReadAsync(file, path, ct);
-        await NewParquet.CheckAsync(file, path, ct);
-        return file;
+        try
+        {
+            return (file, await NewParquet.CheckAsync(file, path, ct));
+        }
+        catch (CorruptParquetException e) when (e.InnerException?.Message == ParquetSchema.NoColumns)
+        {
+            return null;
+        }
     }
 
     /// <summary>The types with which text files are read.</summary>

@@ -9,6 +9,7 @@ internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset,
     private readonly string _id = Guid.NewGuid().ToString("n")[..12];
     private readonly TaskArchive _returned = new(store, run);
     private readonly TaskArchive _fallback = new(store, run);
+    private readonly ColumnAgreement _agreement = new(store, run);
     private KnownColumns? _columns;
 
     private CommandSpec Spec => plan.Spec;
@@ -59,11 +60,11 @@ internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset,
         await _fallback.DisposeAsync();
     }
 
-    private static async Task<TaskResult> ArchiveAsync(
+    private async Task<TaskResult> ArchiveAsync(
         TaskArchive archive, TaskResult result, WorkingFolder folder, List<string> artifacts, bool withChanges, CancellationToken ct)
     {
         var others = folder.Changed.Except(artifacts).ToList();
-        var changes = others.FindAll(path => withChanges && CanTravel(folder, path));
+        var changes = others.FindAll(path => withChanges && CanTravel(folder, path) && !IsCacheOfEveryTask(path));
         var left = others.Except(changes).Except(result.Staged.Select(file => file.Path)).Where(path => !path.EndsWith('/')).ToList();
         return result with
         {
@@ -73,6 +74,9 @@ internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset,
             LeftBehindCount = left.Count,
         };
     }
+
+    // Each task would come back with a folder for its copy.
+    private bool IsCacheOfEveryTask(string path) => plan.Tasks.Count > 1 && path.Split('/').Contains("__pycache__");
 
     private static bool CanTravel(WorkingFolder folder, string path) => folder.After[path] switch
     {
@@ -89,12 +93,20 @@ internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset,
         {
             using var scratch = TaskFolder.Create();
             var file = folder.File(path);
+            var isEmpty = false;
             if (output.Dataset is not null)
-                file = await DatasetOutput.ToParquetAsync(file, path, _columns ??= await dataset.ColumnsAsync(output, ct), scratch, ct);
+            {
+                _columns ??= await dataset.ColumnsAsync(output, ct);
+                if (await DatasetOutput.ToParquetAsync(file, path, _columns, scratch, ct) is not { } rows)
+                    continue;
+                if (output.SameColumns)
+                    await _agreement.CheckAsync(task, rows.Footer, ct);
+                (file, isEmpty) = (rows.File, rows.Footer.Rows == 0);
+            }
             var name = $"{CommandFiles.Number(task)}-{_id}-{staged.Count}.{(output.Dataset is null ? "onnx" : "parquet")}";
             await using var content = LocalFiles.OpenRead(file);
             await store.WriteAsync(JobFiles.Container, run.Staged() + name, content, WriteCondition.None, ct);
-            staged.Add(new StagedFile(path, name));
+            staged.Add(new StagedFile(path, name) { IsEmpty = isEmpty });
         }
         return staged;
     }

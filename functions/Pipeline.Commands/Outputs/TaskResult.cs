@@ -67,4 +67,8 @@ internal sealed record TaskResult(int Task, string Key, ProgramExit Exit, int At
 /// <summary>An output file that waits for the commit.</summary>
 /// <param name="Path">Its path in the working folder.</param>
 /// <param name="Name">Its name in <see cref="CommandFiles.Staged"/>.</param>
-internal sealed record StagedFile(string Path, string Name);
+internal sealed record StagedFile(string Path, string Name)
+{
+    /// <summary>Whether it is known to have no rows.</summary>
+    public bool IsEmpty { get; init; }
+}

@@ -31,6 +31,9 @@ internal static class CommandFields
     public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> EachValues =
         EachTable.Values("values", "Lists of values by name: one task for each combination.");
 
+    public static readonly SpecField<string?> EachResult = EachTable.Text(
+        "result", "A completed batch job with 'distribute': each task gets some of its files in result/.", maxLength: JobId.MaxLength);
+
     public static readonly SpecField<int?> EachCount = EachTable.Integer("count", 1, MaxTasks, "So many tasks, which differ in {task}.");
 
     public static readonly SpecField<SpecReader> Each = Table.SectionOrEmpty("each", EachTable, "The tasks; one by default.");
@@ -94,6 +97,9 @@ internal static class CommandFields
 
     public static readonly SpecField<string> OutputMode = OutputTable.Choice(
         "mode", [OutputSpec.Fail, OutputSpec.Append, OutputSpec.Replace], OutputSpec.Fail, "What to do if the dataset already has data.");
+
+    public static readonly SpecField<bool> OutputSameColumns = OutputTable.Flag(
+        "sameColumns", false, "Fails a task whose columns differ from those of the first. Files without rows do not count.");
 
     public static readonly SpecField<string?> OutputModel = OutputTable.Text("model", "The model that gets the file as a new version.");
 

@@ -81,7 +81,10 @@ internal sealed record CommandSpec(IReadOnlyList<string> Command)
 }
 
 /// <summary>What the tasks of an array job differ in. There is one task for each combination.</summary>
-internal sealed record EachSpec(string? File, string? Partition, IReadOnlyList<KeyValuePair<string, string[]>> Values, int? Count);
+internal sealed record EachSpec(string? File, string? Partition, IReadOnlyList<KeyValuePair<string, string[]>> Values, int? Count)
+{
+    public string? Result { get; init; }
+}
 
 /// <summary>The files that become rows of a dataset, or a version of a model.</summary>
 internal sealed record OutputSpec(string Files, string? Dataset, string Mode, string? Model)
@@ -89,6 +92,9 @@ internal sealed record OutputSpec(string Files, string? Dataset, string Mode, st
     public const string Fail = "fail";
     public const string Append = "append";
     public const string Replace = "replace";
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SameColumns { get; init; }
 
     public IReadOnlyList<string>? Features { get; init; }
 

@@ -100,6 +100,10 @@ internal static class CommandSpecReader
         string[] staged = ["sendFolder", "returnChanges", "filesFrom", "bundles", "tables", "model", "artifacts", "output"];
         foreach (var field in staged.Where(field => spec.InPlace && reader.Has(field)))
             reader.Fault(field, $"'{field}' needs a working folder of its own. Remove it, or do not run the job in place.");
+        if (spec is { Each.Result: not null, Output.Model: not null })
+            reader.Fault("each", "A model is one file, but 'result' makes several tasks. Use 'tables'.");
+        if (spec is { InPlace: true, Each.Result: not null })
+            reader.Fault("each", "'result' needs a working folder of its own. Do not run the job in place.");
     }
 
     private static EachSpec ReadEach(SpecReader reader)
@@ -112,7 +116,12 @@ internal static class CommandSpecReader
             else
                 values.Add(new(name, [.. list.EnumerateArray().Select(value => Scalar(reader, "values", new(name, value)))]));
         }
-        var each = new EachSpec(Path(reader, F.EachFile), reader.Read(F.EachPartition), values, reader.Read(F.EachCount));
+        var each = new EachSpec(Path(reader, F.EachFile), reader.Read(F.EachPartition), values, reader.Read(F.EachCount))
+        {
+            Result = reader.Read(F.EachResult),
+        };
+        if (each.Result is not null && JobId.Fault(each.Result) is { } error)
+            reader.Fault("result", error);
         reader.End();
         return each;
     }
@@ -124,10 +133,11 @@ internal static class CommandSpecReader
             reader.Fault(null, "Set exactly one of 'dataset' and 'model'.");
         Check(reader, "dataset", dataset);
         Check(reader, "model", model);
-        foreach (var field in (model is null ? ["features", "classes"] : (string[])["mode"]).Where(reader.Has))
+        foreach (var field in (model is null ? ["features", "classes"] : (string[])["mode", "sameColumns"]).Where(reader.Has))
             reader.Fault(field, $"'{field}' applies to a {(model is null ? "model" : "dataset")}. Remove it.");
         var output = new OutputSpec(Path(reader, F.OutputFiles) ?? "", dataset, reader.Read(F.OutputMode), model)
         {
+            SameColumns = reader.Read(F.OutputSameColumns),
             Features = reader.Read(F.OutputFeatures) is { Count: > 0 } features ? features : null,
             Classes = reader.Read(F.OutputClasses) is { Count: > 0 } classes ? classes : null,
         };

@@ -97,6 +97,28 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    public async Task Exec_ThatCopiesATable_KeepsItsTypes()
+    {
+        await _bed.RunAsync("query", "create table typed as select timestamp '2020-01-01' a, time '10:00' b, uuid() c, interval 1 month d");
+
+        await _bed.RunAsync("exec", "--table", "typed", "--rows", "o.parquet", "--into", "retyped", "--", "sh", "-c", "cp t*/*/* o.parquet");
+
+        Assert.Equal(["TIMESTAMP,TIME,UUID,INTERVAL"], await _bed.RowsAsync("query", "select typeof(columns(*)) from retyped"));
+    }
+
+    [SkippableFact]
+    public async Task Exec_OfAScriptWithAModule_ReturnsNoCachesAndNamesTheOptionThatSendsIt()
+    {
+        _bed.Write("model.py", "");
+
+        await _bed.RunAsync("exec", "--count", "2", "--", "sh", "-c", "mkdir __pycache__; cp model.py __pycache__");
+        var named = await _bed.TryAsync("exec", "--artifact", "out", "--", "sh", "-c", "cp mod*.py out");
+
+        Assert.Empty(Directory.GetDirectories(_bed["."]));
+        Assert.Contains("--file NAME", named.Error, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
     public async Task Exec_WhoseCommitFails_KeepsTheRowsForDownload()
     {
         await _bed.RunAsync("query", "create table positive (name text, n bigint check (n > 0))");

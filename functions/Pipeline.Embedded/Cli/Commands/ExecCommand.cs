@@ -78,6 +78,8 @@ internal sealed class ExecCommand : Verb
             if (document["inPlace"] is null)
                 await SaveFilesAsync(context, app.Client, job, document, uploader.Sent);
         }
+        if (job.Status == JobStatus.Failed && uploader.OmitsUnnamed)
+            context.Note("The program got only the files that the command names. Add others with --file NAME, or all with --file .");
         if (attached.Failure is { } failure)
             throw new CliException(parsed.GetValue(_exitCode) ? await WithProgramCodeAsync(app.Client, job, failure) : failure);
         Report(context, job);

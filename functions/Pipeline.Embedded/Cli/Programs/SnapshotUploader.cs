@@ -14,6 +14,9 @@ internal sealed class SnapshotUploader(CliContext context, PipelineClient client
     /// <summary>Whether to say what stays behind even if the spec names its files.</summary>
     public bool ReportsUnnamed { get; init; }
 
+    /// <summary>Whether files have stayed behind because the spec does not name them.</summary>
+    public bool OmitsUnnamed { get; private set; }
+
     public Manifest Sent { get; private set; } = new();
 
     /// <summary>The <c>origin</c> of the jobs from a folder.</summary>
@@ -111,7 +114,10 @@ internal sealed class SnapshotUploader(CliContext context, PipelineClient client
                 + $"or {Shown.Count(FileSelection.MaxEntries, "file")}. List what is not needed in {IgnoreFile.Name}, or use --file.");
         }
         if ((sendsFolder || ReportsUnnamed) && selection.ListLeftBehind() is { Count: > 0 } left)
+        {
             context.Note($"Not sent: {Shown.Text(NameList.Format(left))}");
+            OmitsUnnamed = !sendsFolder;
+        }
         return sendsFolder || selection.Files.Count > 0 ? selection : null;
     }
 

@@ -1,0 +1,40 @@
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Commands;
+
+/// <summary>Shares the files of a batch job's result among tasks, for <c>each.result</c>.</summary>
+internal sealed class ResultTasks(IObjectStore store)
+{
+    private const string Pointer = "/each/result";
+    private const long TaskBytes = 128 << 20;
+
+    /// <exception cref="SpecException">The job has no such result.</exception>
+    public async Task<(DistributedResult Result, List<CommandTask> Tasks)> ListAsync(string job, CancellationToken ct)
+    {
+        var result = await DistributedResult.FindAsync(store, job, ct)
+            ?? throw new SpecException(Pointer, $"There is no completed batch job '{job}' with 'distribute'. Run it first.");
+        var files = await store.ListAsync(JobFiles.Results, result.Folder, ct)
+            .IntersectBy(result.Files.ToAsyncEnumerable(), file => file.Path).ToListAsync(ct);
+        if (files.Count < result.Files.Count)
+            throw new SpecException(Pointer, $"The result of job '{job}' has been deleted. Run it again.");
+
+        // A program may take a second to start, so there are few tasks, in full waves.
+        var waves = (files.Sum(file => file.Length) / (TaskBytes * result.Tasks)) + 1;
+        var shares = Balance(files, (int)Math.Min(files.Count, waves * result.Tasks));
+        return (result, shares.ConvertAll(share => new CommandTask("", new Dictionary<string, string>(), share)));
+    }
+
+    private static List<List<InputFile>> Balance(List<ObjectInfo> files, int tasks)
+    {
+        var shares = Enumerable.Range(0, tasks).Select(_ => new List<InputFile>()).ToList();
+        var lightest = new PriorityQueue<List<InputFile>, long>(shares.Select(share => (share, 0L)));
+        foreach (var file in files.OrderByDescending(file => file.Length))
+        {
+            lightest.TryDequeue(out var share, out var bytes);
+            share!.Add(InputFile.Of($"result/{Path.GetFileName(file.Path)}", file));
+            lightest.Enqueue(share, bytes + file.Length);
+        }
+        return shares;
+    }
+}
