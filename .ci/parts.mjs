@@ -24,7 +24,7 @@ const parts = {
   crashes: { classes: [/\.Faults\./], needs: '' },
   postgres: { classes: [/\.(Gateway|Postgres|PostgresDialect)\./], needs: 'clients jdbc tools postgres' },
   sql: { classes: [/\.(Sql|Batch)\./], needs: 'postgres' },
-  compute: { classes: [/\.(Training|Simulation|Grid|Commands)\./], needs: 'python programs science' },
+  compute: { classes: [/\.(Training|Simulation|Grid|Commands|Python)\./], needs: 'python programs science' },
   storage: { classes: [/\.(Storage|Interop|Governance)\./], needs: 'python' },
   rest: { classes: [/./], needs: 'shells prometheus' },
 };

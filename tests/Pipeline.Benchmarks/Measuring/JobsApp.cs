@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Hosting;
 using Pipeline.Jobs;
@@ -32,7 +33,10 @@ internal sealed class JobsApp : IAsyncDisposable
     /// <summary>A key that opens all of its API.</summary>
     public string Key => _host.FunctionKey;
 
-    public static async Task<JobsApp> StartAsync(CancellationToken cancellationToken)
+    public static Task<JobsApp> StartAsync(CancellationToken cancellationToken) => StartAsync("sleep", _ => { }, cancellationToken);
+
+    /// <summary>Starts an app that allows a program, and has more services.</summary>
+    public static async Task<JobsApp> StartAsync(string program, Action<IServiceCollection> configure, CancellationToken cancellationToken)
     {
         var root = new TemporaryFolder();
         return new JobsApp(root, await EmbeddedHost.StartAsync(
@@ -42,7 +46,12 @@ internal sealed class JobsApp : IAsyncDisposable
                 Root = root.Path,
                 Url = new Uri("http://127.0.0.1:0"),
                 LogLevel = LogLevel.Warning,
-                Settings = new Dictionary<string, string?> { ["PipelineCommandPrograms"] = "sleep" },
+                Settings = new Dictionary<string, string?> { ["PipelineCommandPrograms"] = program },
+                Configure = (builder, configuration) =>
+                {
+                    PipelineApp.Configure(builder, configuration);
+                    configure(builder.Services);
+                },
             },
             cancellationToken));
     }

@@ -22,6 +22,9 @@ public sealed partial class OpeningsTests
         "functions/Pipeline.Streams.Kafka/README.md", "functions/Pipeline.Gateway/README.md",
         // These open with C#. The tests that compile it compare its output.
         "functions/Pipeline.Client/README.md", "functions/Pipeline.Simulation/PROGRAMS.md", "functions/Pipeline.Sql/Extensions/README.md",
+        "functions/Pipeline.Batch/Apply/README.md",
+        // PythonPackageTests runs this.
+        "functions/python/README.md",
         // This needs a browser.
         "functions/Pipeline.Functions/Dashboard/README.md",
     ];

@@ -1,0 +1,108 @@
+"""Packs a function with the local modules that it imports."""
+
+import dis
+import importlib.util
+import io
+import linecache
+import pickle
+import sys
+from collections.abc import Iterator
+from importlib.machinery import ModuleSpec
+from pathlib import Path
+from types import CodeType, FunctionType, ModuleType
+from typing import Any
+
+import cloudpickle
+
+from ._errors import warn
+
+MAX_DATA_FILE_BYTES = 16 << 20
+
+
+class PackedFunction:
+    def __init__(self, function: object) -> None:
+        if not callable(function):
+            raise TypeError(f"function must be callable, but is a {type(function).__name__}.")
+        buffer = io.BytesIO()
+        pickler = _Pickler(buffer)
+        try:
+            pickler.dump(function)
+        except (TypeError, pickle.PicklingError) as error:
+            raise TypeError(f"The function uses an object that cannot be sent ({error}). Create that inside the function.") from None
+        self.pickle = buffer.getvalue()
+        self.sources = pickler.sources
+        self.modules = _find_local_modules(pickler.imports)
+
+
+class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
+    """Notes the modules that a pickle refers to, and those that its code imports when it runs."""
+
+    def __init__(self, file: io.BytesIO) -> None:
+        super().__init__(file)
+        self.imports: set[str] = set()
+        self.sources: dict[str, list[str]] = {}
+
+    def reducer_override(self, value: object) -> Any:
+        reduced = super().reducer_override(value)
+        if isinstance(value, ModuleType):
+            self.imports.add(value.__name__)
+        elif isinstance(value, CodeType):
+            self.imports.update(_imports_of(value))
+            self.sources[value.co_filename] = linecache.getlines(value.co_filename)
+        elif reduced is NotImplemented or not isinstance(value, type | FunctionType):
+            self.imports.add(str(getattr(value, "__module__", "")))
+        return reduced
+
+
+def _imports_of(code: CodeType) -> Iterator[str]:
+    yield from (instruction.argval for instruction in dis.get_instructions(code) if instruction.opname == "IMPORT_NAME")
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _imports_of(constant)
+
+
+def _find_local_modules(imports: set[str]) -> dict[str, Path]:
+    """Maps paths below the import root to files, for the modules that are not installed, and for those that they import."""
+    found: dict[str, Path] = {}
+    visited = {"", "__main__", __name__.partition(".")[0], *sys.stdlib_module_names}
+    pending = list(imports)
+    while pending:
+        name = pending.pop().partition(".")[0]
+        if name in visited:
+            continue
+        visited.add(name)
+        spec = getattr(sys.modules[name], "__spec__", None) if name in sys.modules else importlib.util.find_spec(name)
+        for path, file in _files_of(spec) if spec else ():
+            found[path] = file
+            pending.extend(_imports_of_file(file))
+    return found
+
+
+def _imports_of_file(file: Path) -> list[str]:
+    try:
+        return list(_imports_of(compile(file.read_bytes(), file, "exec"))) if file.suffix == ".py" else []
+    except SyntaxError:
+        return []  # If the function imports it, the task reports that.
+
+
+def _files_of(spec: ModuleSpec) -> Iterator[tuple[str, Path]]:
+    if spec.submodule_search_locations is None:
+        if spec.origin and (file := Path(spec.origin)).is_file() and not _is_installed(file):
+            yield file.name, file
+        return
+    for folder in map(Path, spec.submodule_search_locations):
+        if _is_installed(folder):
+            continue
+        # A folder without __init__.py may be any folder, such as one with data.
+        for file in sorted(folder.rglob("*" if spec.origin else "*.py")):
+            path = file.relative_to(folder)
+            if not file.is_file() or any(part.startswith(".") or part == "__pycache__" for part in path.parts):
+                continue
+            if file.suffix in (".py", ".so", ".pyd") or file.stat().st_size <= MAX_DATA_FILE_BYTES:
+                yield f"{spec.name}/{path.as_posix()}", file
+            else:
+                warn([f"{file} is not sent with its package, because it is larger than {MAX_DATA_FILE_BYTES >> 20} MB."])
+
+
+def _is_installed(path: Path) -> bool:
+    return not {"site-packages", "dist-packages"}.isdisjoint(path.parts)

@@ -1,0 +1,88 @@
+"""Converts between Arrow and what users work with. pandas and Polars are imported only if they are used."""
+
+import sys
+from collections.abc import Mapping, Sequence, Sized
+from typing import Any, get_args
+
+import pyarrow as pa
+
+from ._protocol import Frame
+from ._types import is_string
+
+
+def check_frame(frame: Frame) -> Frame:
+    if frame not in get_args(Frame):
+        raise ValueError(f"frame must be one of {get_args(Frame)}, not {frame!r}.")
+    return frame
+
+
+def from_arrow(table: pa.Table, frame: Frame) -> Any:
+    if frame == "polars":
+        import polars
+
+        return polars.from_arrow(table)
+    return _to_pandas(table) if frame == "pandas" else table
+
+
+def to_arrow(rows: Any) -> pa.Table:
+    """Takes a data frame or an Arrow table, one row as a dict or a Series, or any number of dicts."""
+    pandas = sys.modules.get("pandas")
+    if pandas and isinstance(rows, pandas.DataFrame):
+        return _from_pandas(rows)
+    if pandas and isinstance(rows, pandas.Series):
+        return _from_dicts([rows.to_dict()])
+    if hasattr(rows, "to_arrow"):
+        rows = rows.to_arrow()
+    if hasattr(rows, "__arrow_c_stream__"):
+        return pa.table(rows)
+    if not isinstance(rows, Mapping):
+        return _from_dicts(list(rows) if hasattr(rows, "__iter__") and not isinstance(rows, str) else [rows])
+    if rows and all(isinstance(value, Sized) and not isinstance(value, str | bytes | Mapping) for value in rows.values()):
+        raise TypeError("A dict of sequences may be columns or one row. For columns, make it a DataFrame. For a row, put it in a list.")
+    return _from_dicts([rows])
+
+
+def _to_pandas(table: pa.Table) -> Any:
+    import pandas
+
+    # NumPy would turn integers with nulls into floats, and lose the types of decimals, dates and lists.
+    with_nulls = {column.type for column in table.columns if column.null_count}
+
+    def dtype_of(type_: pa.DataType) -> Any:
+        if pa.types.is_integer(type_) or pa.types.is_boolean(type_):
+            nullable = str(type_).replace("uint", "UInt").replace("int", "Int").replace("bool", "boolean")
+            return pandas.api.types.pandas_dtype(nullable) if type_ in with_nulls else None
+        is_native = pa.types.is_floating(type_) or pa.types.is_timestamp(type_) or pa.types.is_duration(type_) or is_string(type_)
+        return None if is_native else pandas.ArrowDtype(type_)
+
+    return table.to_pandas(types_mapper=dtype_of, use_threads=False)
+
+
+def _from_pandas(frame: Any) -> pa.Table:
+    # An index is data, as after groupby() or describe(), unless it only numbers the rows or repeats columns.
+    index = frame.index
+    is_numbering = index.names == [None] and (index.dtype.kind in "iu" or len(index) == 0)
+    if not is_numbering and not (index.name in frame and index.equals(frame.set_index(index.name).index)):
+        frame = frame.reset_index()
+    return _from_columns(list(frame.items()))
+
+
+def _from_dicts(rows: Sequence[Any]) -> pa.Table:
+    for row in rows:
+        if not isinstance(row, Mapping):
+            raise TypeError(f"Rows must be a data frame, an Arrow table, a dict or a list of dicts, but one is a {type(row).__name__}.")
+        if row.keys() != rows[0].keys():
+            raise TypeError(f"One row has the columns {list(rows[0])}, and another {list(row)}.")
+    return _from_columns([(name, [row[name] for row in rows]) for name in (rows[0] if rows else ())])
+
+
+def _from_columns(columns: list[tuple[Any, Any]]) -> pa.Table:
+    arrays = []
+    for name, values in columns:
+        if not isinstance(name, str):
+            raise TypeError(f"The name of a column must be a string, not {name!r}.")
+        try:
+            arrays.append(pa.array(values, from_pandas=True))
+        except (pa.ArrowException, OverflowError) as error:
+            raise TypeError(f"The values of column {name!r} have no common type: {error}") from None
+    return pa.Table.from_arrays(arrays, [name for name, _ in columns])

@@ -1,0 +1,76 @@
+"""Holds the results of a function to one schema."""
+
+import pyarrow as pa
+
+from ._types import INTERVAL, check_storable, children, is_interval, is_string, to_intervals
+
+
+class ResultSchema:
+    """The columns of a task's results. Those that are not declared take their types from the values, and widen without loss."""
+
+    def __init__(self, declared: pa.Schema | None, keys: pa.Schema, *, is_appended: bool) -> None:
+        self._fixed = {field.name: field.type for field in (*keys, *(declared or ()))}
+        self._allowed = declared.names if declared and is_appended else None
+        self.types: dict[str, pa.DataType] = dict(self._fixed) if declared and not is_appended else {}
+
+    def conform(self, table: pa.Table) -> pa.Table:
+        """Casts rows to the schema, which may widen for them. Raises TypeError if they do not fit."""
+        names = table.column_names
+        if names == list(self.types) and table.schema.types == list(self.types.values()):
+            return table
+        self._check_names(names)
+        self.types = self.types or {name: self._fixed.get(name, pa.null()) for name in names}
+        return pa.table({name: self._conform(name, table[name]) for name in self.types})
+
+    def _check_names(self, names: list[str]) -> None:
+        if len({name.casefold() for name in names}) < len(names):
+            raise TypeError(f"The names of its columns repeat: {names}.")
+        if self._allowed and set(names) - set(self._allowed):
+            raise TypeError(f"It has the columns {names}, but the table has {self._allowed}.")
+        if self.types and set(names) != set(self.types):
+            raise TypeError(f"It has the columns {names}, but {list(self.types)} are expected.")
+
+    def _conform(self, name: str, column: pa.ChunkedArray) -> pa.ChunkedArray:
+        expected = self.types[name]
+        if column.null_count == len(column):
+            return pa.nulls(len(column), expected)
+        if pa.types.is_dictionary(column.type):
+            column = column.cast(column.type.value_type)
+        check_storable(pa.field(name, column.type))
+        try:
+            if not _are_alike(column.type, expected):
+                raise pa.ArrowInvalid("Return one type for it.")
+            if INTERVAL in (column.type, expected):
+                self.types[name] = INTERVAL
+                return column if column.type == INTERVAL else to_intervals(column)
+            if name not in self._fixed:
+                schemas = [pa.schema({name: type_}) for type_ in (expected, column.type)]
+                self.types[name] = pa.unify_schemas(schemas, promote_options="permissive").types[0]
+            return column.cast(self.types[name])
+        except pa.ArrowException as error:
+            raise TypeError(f"Its column {name!r} is {column.type}, but {expected} is expected. {error}") from None
+
+
+def _are_alike(one: pa.DataType, other: pa.DataType) -> bool:
+    """Arrow would also cast numbers to strings, times to dates, and a struct to some of its fields."""
+    if pa.null() in (one, other):
+        return True
+    if _kind(one) != _kind(other):
+        return False
+    return all(_are_alike(a.type, b.type) for a, b in zip(children(one), children(other), strict=True))
+
+
+def _kind(type_: pa.DataType) -> object:
+    if pa.types.is_struct(type_):
+        return [field.name for field in type_]
+    if pa.types.is_timestamp(type_):
+        return "timestamp", type_.tz is None
+    kinds = {
+        "number": pa.types.is_integer(type_) or pa.types.is_floating(type_) or pa.types.is_decimal(type_),
+        "string": is_string(type_),
+        "binary": type_ in (pa.binary(), pa.large_binary(), pa.binary_view()),
+        "time": pa.types.is_time(type_),
+        "interval": is_interval(type_),
+        "list": type_.num_fields == 1,
+    }
+    return next((kind for kind, applies in kinds.items() if applies), type_)
