@@ -100,7 +100,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
         var planner = QueryShortcuts.Of(job) is { } shortcuts ? queries.With(shortcuts) : queries;
         if (job.SkipsPruning) planner = queries.WithoutPruning;
-        if (spec.Apply is not null) planner = queries.With(spec.Apply.Distribution);
+        if (spec.Apply is not null) planner = queries.With(spec.Apply.Distribution with { Fields = Functions.FieldsOf(spec.Apply) });
         var query = spec.Query.Length == 0 ? null : await QueryAsync(planner, lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column from one of the model's.

@@ -153,9 +153,9 @@ public sealed class QueryPlanner
         }
 
         var result = await binder.BindAsync(sql, cancellationToken);
-        if (Distribution is { By.Count: > 0 })
+        if (Distribution is not null)
         {
-            sql = Distribution.Sort(sql, result);
+            sql = Distribution.Rewrite(sql, result);
             query = await binder.Parser.ParseGeneratedAsync(sql, cancellationToken);
             result = await binder.BindAsync(sql, cancellationToken);
         }

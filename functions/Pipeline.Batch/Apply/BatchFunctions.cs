@@ -8,12 +8,16 @@ internal sealed class BatchFunctions(IEnumerable<BatchFunction> functions, IServ
 {
     public static BatchFunctions None { get; } = new([], null);
 
+    /// <summary>The fields that a spec's function reads; null if it names none of the app.</summary>
+    public IReadOnlyList<RecordField>? FieldsOf(ApplySpec spec) =>
+        spec is FunctionSpec named && Find(named.Function) is { } function ? RecordMapper.ForReading(function.Input).Fields : null;
+
     /// <summary>Checks a function against the columns of its query; null if that adds errors.</summary>
     public PlannedFunction? Plan(FunctionSpec spec, IReadOnlyList<ColumnSchema> rows, List<SpecFault> errors)
     {
         try
         {
-            var binding = new FunctionBinding(Find(spec.Function), spec.Distribution, rows);
+            var binding = new FunctionBinding(Get(spec.Function), spec.Distribution, rows);
             return new PlannedFunction(spec.Distribution, binding.Columns, spec.Function, spec.BatchSize);
         }
         catch (SpecException e)
@@ -27,7 +31,7 @@ internal sealed class BatchFunctions(IEnumerable<BatchFunction> functions, IServ
     public async Task<long> WriteAsync(
         BatchPlan plan, PlannedFunction planned, DuckDbSession session, string sql, string path, CancellationToken ct)
     {
-        var function = Find(planned.Name);
+        var function = Get(planned.Name);
         var binding = new FunctionBinding(function, planned.Distribution, plan.ResultColumns);
         if (!binding.Columns.SequenceEqual(planned.Columns))
             throw new SpecException("/apply", $"The function {planned.Name} returns other columns than when the job was planned.");
@@ -42,7 +46,9 @@ internal sealed class BatchFunctions(IEnumerable<BatchFunction> functions, IServ
         }, ct);
     }
 
-    private BatchFunction Find(string name) => functions.FirstOrDefault(function => NameScope.Same(function.Name, name))
+    private BatchFunction? Find(string name) => functions.FirstOrDefault(function => NameScope.Same(function.Name, name));
+
+    private BatchFunction Get(string name) => Find(name)
         ?? throw new SpecException("/apply/function",
             $"The app has no function '{name}'.{NearestName.Hint(name, functions.Select(function => function.Name))} "
             + $"An app of your own registers one with {nameof(BatchServices.AddBatchFunction)}.");

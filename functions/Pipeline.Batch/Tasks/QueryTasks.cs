@@ -8,6 +8,7 @@ internal sealed class QueryTasks(
     TaskWriter writer, BatchInputs inputs, PartitionedOutput partitioned, SortedResult sorted, DividedTask divided)
 {
     private const int ManyPartitions = 8;
+    private const long RowsWorthADictionary = 100_000;
 
     public async Task<TaskReport> RunBlockAsync(BatchPlan plan, BatchTaskRef task, BlockStage stage, CancellationToken ct)
     {
@@ -112,9 +113,9 @@ internal sealed class QueryTasks(
     // Random values would differ between passes, so their task fails here instead, and then stores its rows first.
     private static async Task<IReadOnlyList<WrittenFile>> PartitionAsync(
         DuckDbSession session, IReadOnlyList<ColumnSchema> columns, int partitions, Func<int, int, string> sql, string folder,
-        bool isRandom, CancellationToken ct)
+        bool isRandom, CancellationToken ct, long expectedRows = 0)
     {
-        var areSmall = partitions >= ManyPartitions;
+        var areSmall = partitions >= ManyPartitions && expectedRows < partitions * RowsWorthADictionary;
         for (var passes = 1; ; passes *= 4)
         {
             try
@@ -194,8 +195,11 @@ internal sealed class QueryTasks(
 
         if (stage.Shuffle is var (table, partitions))
         {
+            // The input of a function is usually all rows of its table.
+            var rows = plan.Apply is null ? 0 : reads.Sum(file => file.Rows);
             return writer.WriteShuffleAsync(plan, task, reads, addTables, (session, folder) => PartitionAsync(
-                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, isRandom, ct), ct);
+                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, isRandom, ct,
+                rows), ct);
         }
 
         return writer.WriteFileAsync(plan, TaskOutput.Of(plan, task), reads, addTables, async (session, path) =>

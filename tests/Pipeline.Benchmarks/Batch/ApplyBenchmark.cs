@@ -40,6 +40,7 @@ internal sealed class ApplyBenchmark : IBenchmark
                     var watch = Stopwatch.StartNew();
                     await (engine == "csharp" ? app.RunAsync(SpecOf(name, by), cancellationToken) : (Task)RequestAsync(engine, name));
                     samples.Add($"{name}_{engine}_s", watch.Elapsed.TotalSeconds);
+                    await run.Output.WriteLineAsync($"{name}, {engine}: {Figures.Number(watch.Elapsed.TotalSeconds)} s");
                     await JobsApp.RestAsync(cancellationToken);
                 }
             }

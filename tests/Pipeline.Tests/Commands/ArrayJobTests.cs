@@ -101,9 +101,9 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     {
         await _bed.RunAsync("query", "create table typed as select timestamp '2020-01-01' a, time '10:00' b, uuid() c, interval 1 month d");
 
-        await _bed.RunAsync("exec", "--table", "typed", "--rows", "o.parquet", "--into", "retyped", "--", "sh", "-c", "cp t*/*/* o.parquet");
+        await _bed.RunAsync("exec", "--table", "typed", "--rows", "o.parquet", "--into", "copied", "--", "sh", "-c", "cp t*/*/* o.parquet");
 
-        Assert.Equal(["TIMESTAMP,TIME,UUID,INTERVAL"], await _bed.RowsAsync("query", "select typeof(columns(*)) from retyped"));
+        Assert.Equal(["TIMESTAMP,TIME,UUID,INTERVAL"], await _bed.RowsAsync("query", "select typeof(columns(*)) from copied"));
     }
 
     [SkippableFact]

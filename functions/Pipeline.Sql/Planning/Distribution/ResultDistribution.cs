@@ -8,6 +8,9 @@ namespace Pipeline.Sql;
 /// <param name="Tasks">The min number of tasks, however small the result is.</param>
 internal sealed record ResultDistribution(IReadOnlyList<string> By, IReadOnlyList<string> SortBy, int Tasks)
 {
+    /// <summary>While it is planned, the fields of the record that reads the rows; null if all columns are used.</summary>
+    internal IReadOnlyList<RecordField>? Fields { get; init; }
+
     /// <exception cref="SqlException">The query asks for an order that its rows would lose.</exception>
     public static void EnsureUnordered(JsonObject query)
     {
@@ -18,12 +21,22 @@ internal sealed record ResultDistribution(IReadOnlyList<string> By, IReadOnlyLis
             "The rows are spread over tasks, so ORDER BY would have no effect. Remove it. To order each group's rows, set 'sortBy'.");
     }
 
-    /// <summary>Sorts a query by group. That is right in one task, and the planner relaxes it to a sort of each hash partition.</summary>
+    /// <summary>
+    /// Drops a query's unused columns, and sorts it by group. That is right in one task, and the planner relaxes it to a sort of each hash
+    /// partition.
+    /// </summary>
     /// <exception cref="SqlException">The result lacks a column.</exception>
-    public string Sort(string sql, IReadOnlyList<ColumnSchema> result)
+    public string Rewrite(string sql, IReadOnlyList<ColumnSchema> result)
     {
-        var order = KeysIn(result).Select(key => SqlText.Number(key + 1)).Concat(SortBy.Select(term => SortKeyOf(term, result)));
-        return $"SELECT * FROM (\n{sql}\n) ORDER BY {string.Join(", ", order)}";
+        var order = KeysIn(result).Select(key => (Position: key, Direction: ""))
+            .Concat(SortBy.Select(term => SortKeyOf(term, result))).ToList();
+        // The error for a field without a column suggests one of all.
+        var keepsAll = Fields?.All(field => result.Any(column => field.Matches(column.Name))) != true;
+        var kept = Enumerable.Range(0, result.Count)
+            .Where(i => keepsAll || order.Exists(key => key.Position == i) || Fields!.Any(field => field.Matches(result[i].Name))).ToList();
+        var select = $"SELECT {string.Join(", ", kept.Select(i => $"c{i} AS {SqlText.Name(result[i].Name)}"))} {From(sql, result)}";
+        var keys = order.Select(key => SqlText.Number(kept.IndexOf(key.Position) + 1) + key.Direction);
+        return order.Count == 0 ? select : $"{select} ORDER BY {string.Join(", ", keys)}";
     }
 
     /// <summary>The positions of the key's columns.</summary>
@@ -34,14 +47,17 @@ internal sealed record ResultDistribution(IReadOnlyList<string> By, IReadOnlyLis
     {
         var changes = KeysIn(result).Select(key => $" OR c{key} IS DISTINCT FROM lag(c{key}) OVER ()");
         var isFirst = By.Count == 0 ? "false" : $"row_number() OVER () = 1{string.Concat(changes)}";
-        return $"SELECT *, {isFirst} AS is_first FROM (\n{sql}\n) AS r({string.Join(", ", result.Select((_, i) => $"c{i}"))})";
+        return $"SELECT *, {isFirst} AS is_first {From(sql, result)}";
     }
 
-    private static string SortKeyOf(string term, IReadOnlyList<ColumnSchema> result)
+    private static string From(string sql, IReadOnlyList<ColumnSchema> result) =>
+        $"FROM (\n{sql}\n) AS r({string.Join(", ", result.Select((_, i) => $"c{i}"))})";
+
+    private static (int Position, string Direction) SortKeyOf(string term, IReadOnlyList<ColumnSchema> result)
     {
         var direction = Array.Find([" ASC", " DESC"], word => term.EndsWith(word, StringComparison.OrdinalIgnoreCase));
         if (direction is null || result.Any(column => NameScope.Same(column.Name, term))) direction = "";
-        return SqlText.Number(PositionOf(term[..^direction.Length], result) + 1) + direction;
+        return (PositionOf(term[..^direction.Length], result), direction);
     }
 
     private static int PositionOf(string name, IReadOnlyList<ColumnSchema> result) =>

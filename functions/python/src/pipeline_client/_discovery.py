@@ -1,6 +1,7 @@
 """Finds the app that `pipeline serve` runs on this machine."""
 
 import json
+import os
 import sys
 from pathlib import Path
 
@@ -13,11 +14,16 @@ def find_local_app(root: Path | None) -> tuple[str, str]:
     """Returns the URL and the key of the app in a folder: by default, the nearest .pipeline at or above the current one."""
     if root is None:
         candidates = [folder / APP_FOLDER for folder in (Path.cwd(), *Path.cwd().parents)]
-        root = next((folder for folder in candidates if folder.is_dir()), candidates[0])
+        root = next((folder for folder in candidates if _is_own(folder)), candidates[0])
     url = _read(root / "app.json").get("url") if _is_locked(root / "app.lock") else None
     if not url:
         raise PipelineError(f"No app is running on {root}. Start one with 'pipeline serve', or pass the url and key of another.")
     return url, _read(root / "keys.json").get("function", "")
+
+
+def _is_own(folder: Path) -> bool:
+    """In a shared parent folder, another user's app would get the caller's data."""
+    return folder.is_dir() and (sys.platform == "win32" or folder.stat().st_uid == os.getuid())
 
 
 def _read(file: Path) -> dict[str, str]:

@@ -77,7 +77,7 @@ class MapJob:
         self._spec: Json = {
             "kind": "command",
             "name": self._name,
-            "command": [python, "-B", "-X", "utf8", protocol.CODE_FOLDER, "{task}"],
+            "command": [python, "-B", protocol.CODE_FOLDER, "{task}"],
             "output": {"files": f"{protocol.OUTPUT_FOLDER}/*.parquet", "dataset": into, "mode": mode, "sameColumns": True},
             "requiredArtifacts": [protocol.DONE_FILE],
             **{name: value for name, value in options.items() if name not in ("mode", "schema", "tasks", "python")},

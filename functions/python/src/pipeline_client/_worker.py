@@ -1,6 +1,7 @@
 """The program of a command job's task: calls the user's function for each of the task's groups, batches or files."""
 
 import contextlib
+import io
 import linecache
 import pickle
 import shutil
@@ -22,6 +23,9 @@ class UserError(Exception):
 
 
 def main() -> None:
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(encoding="utf-8", errors="backslashreplace", line_buffering=True)
     # The function may change the current folder.
     folder = Path.cwd()
     try:

@@ -5,10 +5,10 @@ using Pipeline.Tests.Batch.Statements;
 
 namespace Pipeline.Tests.Batch.Apply;
 
-/// <summary>An app with one batch function, which is named <c>f</c>.</summary>
+/// <summary>An app over remote storage with one batch function, which is named <c>f</c>.</summary>
 internal sealed class FunctionBed(Delegate function, Action<IServiceCollection>? configure = null) : IDisposable
 {
-    public BatchBed Bed { get; } = new(configure: services =>
+    public BatchBed Bed { get; } = new(over: store => new CountingStore(store), configure: services =>
     {
         services.AddBatchFunction("f", function);
         configure?.Invoke(services);

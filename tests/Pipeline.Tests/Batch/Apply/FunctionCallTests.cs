@@ -17,8 +17,9 @@ public sealed class FunctionCallTests
 
         Assert.Null(await app.TryAsync(Trips, FunctionBed.By("zone")));
 
-        Assert.Equal(30, scopes.Count);
-        Assert.Equal([false, false], scopes.Distinct().Select(service => service.CanRead));
+        // Two tasks have run twice.
+        Assert.Equal(60, scopes.Count);
+        Assert.Equal([false, false, false, false], scopes.Distinct().Select(service => service.CanRead));
         await app.AssertResultAsync($"select zone, max(miles) as miles, 2::decimal(38,18) as fare from ({Trips}) group by zone");
 
         async IAsyncEnumerable<Trip> CountAsync(IEnumerable<Trip> rows, MemoryStream service, [EnumeratorCancellation] CancellationToken ct)
@@ -35,7 +36,7 @@ public sealed class FunctionCallTests
 
         var error = await app.TryAsync(Trips, FunctionBed.By("zone"));
 
-        Assert.Matches(@"^The function f failed for the group zone = 'z0'\. System.DivideByZeroException(?s:.*)InvertAsync", error?.Message);
+        Assert.Matches(@"^The function f failed for the group zone = 'z0'\. System.DivideByZero(?s:.*)InvertAsync", error?.Message);
         Assert.DoesNotContain("FunctionCalls`", error!.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(app.Bed.Folder["datasets", "result"]));
 

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations.Schema;
 using Pipeline.Batch;
+using Pipeline.Storage;
 using Pipeline.Tests.Batch.Scale;
 
 namespace Pipeline.Tests.Batch.Apply;
@@ -44,6 +45,19 @@ public sealed class FunctionValueTests
         Assert.Null(await app.TryAsync(query, new { function = "f", by, sortBy, tasks = random.Next(1, 5) }, options[random.Next(3)]));
 
         await app.AssertResultAsync($"select a, \"B c\", {Summarized} from ({query}) group by all");
+    }
+
+    [Fact]
+    public async Task Apply_ToManyGroupsOfAWideTable_StaysWithinItsRequestsAndBytes()
+    {
+        using var app = new FunctionBed(Summarize);
+        app.Bed.Add("t/0.parquet", "select sha256(id::text) as unused, id, id % 5000 as k from range(50000) r(id)");
+
+        Assert.Null(await app.TryAsync("select * from t", FunctionBed.By("k")));
+
+        var (reads, writes) = ((CountingStore)app.Bed.Get<IObjectStore>()).Take();
+        Assert.True(reads <= 60 && writes <= 40, $"{reads} reads and {writes} writes");
+        Assert.InRange(app.Bed.Reports.Sum(task => task.Report.BytesRead + task.Report.Bytes), 1, 1 << 20); // The table has over 3 MB.
     }
 
     [Fact]
