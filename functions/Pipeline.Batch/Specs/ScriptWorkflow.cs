@@ -11,7 +11,7 @@ internal static class ScriptWorkflow
     private const string StepName = "statement";
 
     private static readonly string[] s_ofEach = ["options", SqlSession.SearchPathField, SqlSession.IdField];
-    private static readonly string[] s_ofLast = ["output", "sink", "score", "apply", "distribute", "checks"];
+    private static readonly string[] s_ofLast = ["output", "sink", "score", "apply", "checks"];
 
     /// <summary>Changes the job's spec.</summary>
     /// <exception cref="SpecException">A statement is invalid or not supported.</exception>
@@ -42,6 +42,7 @@ internal static class ScriptWorkflow
     private static List<ScriptStatement> Parse(JobNode script, string pointer)
     {
         if (JobNode.TextOf(script.Json["kind"]) == WorkflowSpec.Check) throw new SpecException(pointer, "A check is one SELECT.");
+        if (script.Json["distribute"] is not null) throw new SpecException(pointer, "Only one SELECT can be distributed, not a script.");
         if (script.Json["tables"] is not (null or JsonObject)) throw new SpecException(pointer, "The job's 'tables' must be an object.");
         try
         {

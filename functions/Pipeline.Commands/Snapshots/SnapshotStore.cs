@@ -22,6 +22,9 @@ internal sealed partial class SnapshotStore(IObjectStore store)
 
     public static string AreaOf(string snapshot) => snapshot.Split('/')[0];
 
+    /// <summary>Whether an input of a job stands for an area.</summary>
+    public static bool IsArea(string subject) => subject.StartsWith(DataUse.Dataset(SharedArea), StringComparison.Ordinal);
+
     public static string ChunkPath(string area, string hash) => $"{Chunks}{area}/{hash}";
 
     /// <summary>The names of snapshots in a text.</summary>

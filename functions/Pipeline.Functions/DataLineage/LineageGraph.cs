@@ -1,3 +1,4 @@
+using Pipeline.Commands;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
@@ -32,8 +33,12 @@ internal sealed class LineageGraph
     /// <summary>The ids of what a job or a stream writes, in the app and outside it.</summary>
     public static IEnumerable<string> OutputsOf(DataUse use) => use.Outputs.Concat(use.LeavesBy.Select(way => $"external/{way}"));
 
-    public void Connect(IEnumerable<string> inputs, string id) =>
-        this[id] = this[id] with { Inputs = [.. this[id].Inputs.Union(inputs).Where(input => input != id).Order(StringComparer.Ordinal)] };
+    public void Connect(IEnumerable<string> inputs, string id)
+    {
+        // A commit names the sources of the results that its job has read. The files that a user has sent are no dataset.
+        var shown = inputs.Where(input => !DataUse.IsResult(input) && (_nodes.ContainsKey(input) || !SnapshotStore.IsArea(input)));
+        this[id] = this[id] with { Inputs = [.. this[id].Inputs.Union(shown).Where(input => input != id).Order(StringComparer.Ordinal)] };
+    }
 
     /// <summary>Adds the freshness of tables. One that misses its target is stale, unless it has failed.</summary>
     public void AddFreshness(IReadOnlyDictionary<string, FreshnessView> tables)

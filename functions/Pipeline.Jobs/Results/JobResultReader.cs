@@ -99,8 +99,13 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
     private async Task<(ObjectInfo File, ParquetFooter Footer)> OpenAsync(JobOutput output, string path, CancellationToken cancellationToken)
     {
         var file = await store.FindAsync(output.Container, path, cancellationToken)
-            ?? throw new StorageException($"{output.Container}/{path} no longer exists, though the job wrote it. Submit the job again.");
+            ?? throw new StorageException(await WasTemporaryAsync()
+                ? "This result was temporary. It was deleted when the command job that read it completed."
+                : $"{output.Container}/{path} no longer exists, though the job wrote it. Submit the job again.");
         return (file, await footers.ReadAsync(file, cancellationToken));
+
+        async Task<bool> WasTemporaryAsync() => output.Container == JobFiles.Results
+            && await DistributedResult.FindAsync(store, path.Split('/')[0], cancellationToken) is { IsTemporary: true };
     }
 
     private async Task<ParquetFile> FetchAsync(ObjectInfo file, ParquetFooter footer, IReadOnlyList<int> groups, TaskFolder folder, CancellationToken cancellationToken)

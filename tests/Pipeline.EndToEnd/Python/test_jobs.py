@@ -75,6 +75,11 @@ def test_a_wrong_result_fails_its_call(app: App, table: str, results: list[objec
         app.sql(f"from {table}")
 
 
+def test_a_script_is_rejected_before_it_runs(app: App, table: str) -> None:
+    with pytest.raises(RequestError, match="not a script"):
+        app.map_batches("select 1; select 2", lambda rows: rows, table)
+
+
 @pytest.mark.long
 def test_tasks_that_disagree_fail_before_the_rest_run(app: App, table: str) -> None:
     with pytest.raises(JobError, match=r"1 of 6 tasks failed, and 1 completed\. Its rows have the columns"):
@@ -131,7 +136,8 @@ def test_the_output_is_one_commit_after_a_retry_and_a_kill(server: Server, app: 
     assert app.sql(f"select i from {table} order by i").i.tolist() == list(range(999))
     assert server.api.get(f"datasets/{table}")["version"] == 0
     query_id = server.api.get(f"jobs/{job.result().job_id}/spec")["each"]["result"]
-    assert (server.root / "store" / "results").is_dir()
+    with pytest.raises(RequestError, match="was temporary"):
+        server.api.get(f"jobs/{query_id}/result")
     assert not list((server.root / "store" / "results" / query_id).rglob("*.parquet"))
 
 
@@ -156,6 +162,7 @@ def test_the_output_inherits_grants_and_residency(server: Server, table: str) ->
     server.api.send("PUT", f"datasets/{table}_in/policy", {"regions": ["westeurope"]})
     anna.map_groups(f"from {table}_in", "k", lambda rows: rows, table)
     assert server.api.get(f"datasets/{table}/policy")["regions"] == ["westeurope"]
+    assert [node["inputs"] for node in server.api.get("lineage")["nodes"] if node["name"] == table] == [[f"datasets/{table}_in"]]
     assert len(ben.sql(f"from {table}")) == 1
 
     with pytest.warns(UserWarning, match="ben|only its owner"):

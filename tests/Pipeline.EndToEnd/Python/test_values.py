@@ -1,6 +1,7 @@
 """The promise: a table has the rows that the function returns when pandas or Arrow applies it, with the same keys and types."""
 
 import datetime
+import decimal
 import os
 import random
 from collections.abc import Iterator
@@ -167,6 +168,9 @@ def test_write_follows_its_mode(app: App, table: str) -> None:
         ([{"a": 1}, {"a": "x"}], "column 'a' have no common type"),
         (pd.DataFrame([[1]]), "must be a string"),
         (pd.DataFrame({"p": pd.period_range("2026-01", periods=1, freq="M")}), "cannot store 'p'"),
+        (pd.DataFrame({"bin": pd.cut([1, 2], 2)}), "cannot store 'bin'"),
+        ({"d": pd.Timedelta(1500, "ns")}, "nanoseconds of 'd'"),
+        ({"d": decimal.Decimal(10**40)}, "Round it to 38 digits"),
         (3.5, "one is a float"),
     ],
 )

@@ -73,7 +73,15 @@ def _from_dicts(rows: Sequence[Any]) -> pa.Table:
             raise TypeError(f"Rows must be a data frame, an Arrow table, a dict or a list of dicts, but one is a {type(row).__name__}.")
         if row.keys() != rows[0].keys():
             raise TypeError(f"One row has the columns {list(rows[0])}, and another {list(row)}.")
-    return _from_columns([(name, [row[name] for row in rows]) for name in (rows[0] if rows else ())])
+    return _from_columns([(name, _keep_nanoseconds([row[name] for row in rows])) for name in (rows[0] if rows else ())])
+
+
+def _keep_nanoseconds(values: list[Any]) -> Any:
+    """In a list, Arrow would cut pandas' times to microseconds."""
+    pandas = sys.modules.get("pandas")
+    if pandas and any(isinstance(value, pandas.Timestamp | pandas.Timedelta) and value.unit == "ns" for value in values):
+        return pandas.Series(values)
+    return values
 
 
 def _from_columns(columns: list[tuple[Any, Any]]) -> pa.Table:

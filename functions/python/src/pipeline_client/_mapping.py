@@ -93,6 +93,8 @@ class MapJob:
         spec = {"kind": "batch", "name": f"{self._name}-input", "query": query, "parameters": dict(parameters or {})}
         query_id = self._jobs.submit({**spec, "distribute": distribute})
         output = self._jobs.wait(query_id)
+        if len({column["name"].casefold() for column in output["columns"]}) < len(output["columns"]):
+            warn(["The names of the query's columns repeat. The function gets the later ones with a number, as in id_1."])
         converted = [column for column in output["columns"] if _TYPES_AS_STRINGS.search(column["type"])]
         warn(f"The function gets strings for {column['name']!r} of type {column['type']}." for column in converted)
         return self._run(inputs, {"result": query_id}, {}, LogFollower(self._jobs, self._name, output["rows"], "rows"))

@@ -2,7 +2,7 @@
 
 import pyarrow as pa
 
-from ._types import INTERVAL, check_storable, children, is_interval, is_string, to_intervals
+from ._types import INTERVAL, check_storable, children, is_interval, is_string, to_intervals, to_storable
 
 
 class ResultSchema:
@@ -34,9 +34,7 @@ class ResultSchema:
         expected = self.types[name]
         if column.null_count == len(column):
             return pa.nulls(len(column), expected)
-        if pa.types.is_dictionary(column.type):
-            column = column.cast(column.type.value_type)
-        check_storable(pa.field(name, column.type))
+        column = to_storable(name, column)
         try:
             if not _are_alike(column.type, expected):
                 raise pa.ArrowInvalid("Return one type for it.")
@@ -46,6 +44,7 @@ class ResultSchema:
             if name not in self._fixed:
                 schemas = [pa.schema({name: type_}) for type_ in (expected, column.type)]
                 self.types[name] = pa.unify_schemas(schemas, promote_options="permissive").types[0]
+                check_storable(name, self.types[name])
             return column.cast(self.types[name])
         except pa.ArrowException as error:
             raise TypeError(f"Its column {name!r} is {column.type}, but {expected} is expected. {error}") from None

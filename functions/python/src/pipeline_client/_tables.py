@@ -10,7 +10,7 @@ import pyarrow as pa
 from ._errors import PipelineError, RequestError, warn
 from ._jobs import Jobs
 from ._results import ROW_GROUP_ROWS, open_parquet
-from ._types import check_storable, decode, encode, sql_type
+from ._types import decode, encode, sql_type
 
 Mode = Literal["fail", "append", "replace"]
 
@@ -43,8 +43,6 @@ def upload(jobs: Jobs, rows: pa.Table, table: str, mode: Mode) -> int:
         raise ValueError(f"mode must be one of {get_args(Mode)}, not {mode!r}.")
     if not rows.num_columns or "/" in table:
         raise ValueError("A table needs at least one column, and a name without a slash.")
-    for field in rows.schema:
-        check_storable(field)
     existing = None if mode == "replace" else find_rows(jobs, table, limit=1)
     if mode == "fail" and existing is not None and existing.num_rows:
         raise PipelineError(f"The table {table!r} already has data. Choose another name, or set mode to 'append' or 'replace'.")

@@ -10,6 +10,7 @@ import pyarrow.compute as pc
 SQL_TYPE = b"pipeline:type"
 PARQUET_TYPE_PREFIX = b"pipeline.type."
 INTERVAL = pa.month_day_nano_interval()
+MAX_DECIMAL_DIGITS = 38
 MICROS_PER_DAY = 86_400_000_000
 
 _INTERVAL_TEXT = re.compile(r"(?:(-?\d+) years? ?)?(?:(-?\d+) months? ?)?(?:(-?\d+) days? ?)?(?:(-)?(\d+):(\d+):(\d+)(?:\.(\d+))?)?")
@@ -61,6 +62,7 @@ def encode(table: pa.Table, sql_types: dict[str, str]) -> pa.Table:
     """Prepares rows for a Parquet file. A column gets its SQL type back, if all of its values still have that type."""
     columns, metadata = [], {}
     for name, column in zip(table.column_names, table.columns, strict=True):
+        column = to_storable(name, column)
         original = sql_types.get(name)
         if is_interval(column.type):
             column = _format_intervals(column)
@@ -69,18 +71,33 @@ def encode(table: pa.Table, sql_types: dict[str, str]) -> pa.Table:
             metadata[PARQUET_TYPE_PREFIX + name.encode()] = original
         elif original in ("UUID", "JSON") and is_string(column.type):
             column = _from_strings(column, original)
-        elif column.type == pa.time64("ns"):
-            column = column.cast(pa.time64("us"))
         columns.append(column)
     return pa.table(columns, table.column_names, metadata=metadata)
 
 
-def check_storable(field: pa.Field) -> None:
-    """Rejects the types that would silently become integers in Parquet."""
-    if isinstance(field.type, pa.ExtensionType) or any(is_interval(child.type) for child in children(field.type)):
-        raise TypeError(f"A table cannot store {field.name!r} of type {field.type}. Convert it to strings or numbers.")
-    for child in children(field.type):
-        check_storable(child.with_name(field.name))
+def check_storable(name: str, type_: pa.DataType) -> None:
+    """Rejects the types that would silently become integers or floats in a table."""
+    if pa.types.is_dictionary(type_):
+        type_ = type_.value_type
+    if pa.types.is_decimal(type_) and type_.precision > MAX_DECIMAL_DIGITS:
+        raise TypeError(f"A table cannot store {name!r} of type {type_}. Round it to {MAX_DECIMAL_DIGITS} digits, or convert it to floats.")
+    if isinstance(type_, pa.ExtensionType) or any(is_interval(child.type) for child in children(type_)):
+        raise TypeError(f"A table cannot store {name!r} of type {type_}. Convert it to strings or numbers.")
+    for child in children(type_):
+        check_storable(name, child.type)
+
+
+def to_storable(name: str, column: pa.ChunkedArray) -> pa.ChunkedArray:
+    """Decodes categories, and counts times and durations in microseconds. Raises TypeError if a table cannot hold the values."""
+    check_storable(name, column.type)
+    if pa.types.is_dictionary(column.type):
+        column = column.cast(column.type.value_type)
+    if not (pa.types.is_duration(column.type) or pa.types.is_time(column.type)):
+        return column
+    try:
+        return column.cast(pa.duration("us") if pa.types.is_duration(column.type) else pa.time64("us"))
+    except pa.ArrowInvalid:
+        raise TypeError(f"A table cannot store the nanoseconds of {name!r}. Round it to microseconds.") from None
 
 
 def to_intervals(durations: pa.Array) -> pa.Array:
