@@ -12,6 +12,11 @@ from ._types import encode, sql_type
 ROW_GROUP_ROWS = 120_000
 ROW_GROUP_BYTES = 32 << 20
 MAX_PENDING_RESULTS = 1_000
+MIN_PYARROW = 24
+
+# No installer checks the Python of a task, and version 21 would write TIME as TIME WITH TIME ZONE.
+if int(pa.__version__.partition(".")[0]) < MIN_PYARROW:
+    raise ImportError(f"pipeline-client needs pyarrow {MIN_PYARROW} or later, but this Python has {pa.__version__}. Upgrade it.")
 
 
 class ResultWriter:
