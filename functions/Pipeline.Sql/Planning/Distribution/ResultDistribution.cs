@@ -34,7 +34,7 @@ internal sealed record ResultDistribution(IReadOnlyList<string> By, IReadOnlyLis
         var keepsAll = Fields?.All(field => result.Any(column => field.Matches(column.Name))) != true;
         var kept = Enumerable.Range(0, result.Count)
             .Where(i => keepsAll || order.Exists(key => key.Position == i) || Fields!.Any(field => field.Matches(result[i].Name))).ToList();
-        var select = $"SELECT {string.Join(", ", kept.Select(i => $"c{i} AS {SqlText.Name(result[i].Name)}"))} {From(sql, result)}";
+        var select = Select(sql, result, kept);
         var keys = order.Select(key => SqlText.Number(kept.IndexOf(key.Position) + 1) + key.Direction);
         return order.Count == 0 ? select : $"{select} ORDER BY {string.Join(", ", keys)}";
     }
@@ -49,6 +49,12 @@ internal sealed record ResultDistribution(IReadOnlyList<string> By, IReadOnlyLis
         var isFirst = By.Count == 0 ? "false" : $"row_number() OVER () = 1{string.Concat(changes)}";
         return $"SELECT *, {isFirst} AS is_first {From(sql, result)}";
     }
+
+    // Positions tell repeated names apart, but only names let a task skip the other columns of a whole table.
+    private static string Select(string sql, IReadOnlyList<ColumnSchema> result, List<int> kept) =>
+        kept.Count < result.Count && result.DistinctBy(column => column.Name, StringComparer.OrdinalIgnoreCase).Count() == result.Count
+            ? $"SELECT {string.Join(", ", kept.Select(i => SqlText.Name(result[i].Name)))} FROM (\n{sql}\n)"
+            : $"SELECT {string.Join(", ", kept.Select(i => $"c{i} AS {SqlText.Name(result[i].Name)}"))} {From(sql, result)}";
 
     private static string From(string sql, IReadOnlyList<ColumnSchema> result) =>
         $"FROM (\n{sql}\n) AS r({string.Join(", ", result.Select((_, i) => $"c{i}"))})";

@@ -38,7 +38,7 @@ public sealed class FunctionValueTests
         }
 
         var keys = random.GetItems(s_keys, 2);
-        var query = $"select {keys[0]} as a, id, {keys[1]} as \"B c\" from {s_sources[random.Next(s_sources.Length)]}";
+        var query = $"select {keys[0]} as a, id, k + 1, {keys[1]} as \"B c\" from {s_sources[random.Next(s_sources.Length)]}";
         string[] by = ["a", "b C"], sortBy = ["id desc"];
         object[] options = [new { }, new { taskSize = "8KB" }, new { shufflePartitions = 3 }];
 
