@@ -60,9 +60,16 @@ public sealed class RandomStatementTests(ITestOutputHelper output)
             var options = isSplit ? new { taskSize = "1KB", shufflePartitions = 3 } : new object();
             foreach (var sql in (string[])[first, second, third])
             {
-                bed.Duck.Run(sql);
+                var fields = new { tables = new { t = "t", u = "u" }, options };
+                if (Record.Exception(() => bed.Duck.Run(sql)) is { } rejected)
+                {
+                    // Neither can run a subquery in the ON of a MERGE that needs an outer join.
+                    Exception?[] errors = [rejected, await Record.ExceptionAsync(() => bed.SqlAsync(sql, fields))];
+                    Assert.All(errors, error => Assert.Contains("non-inner join on subquery", error?.Message, StringComparison.Ordinal));
+                    continue;
+                }
 
-                var counts = await bed.SqlAsync(sql, new { tables = new { t = "t", u = "u" }, options });
+                var counts = await bed.SqlAsync(sql, fields);
 
                 var expected = bed.Duck.Rows("select coalesce(columns(*)::varchar, '-') from t").Select(row => string.Join(',', row));
                 Assert.True(
