@@ -1,3 +1,4 @@
+using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -22,16 +23,8 @@ internal static class OutputLayout
     /// <param name="tasks">How many tasks write.</param>
     public static IReadOnlyList<IReadOnlyList<OutputPiece>> Deal(IEnumerable<ShuffleSegment> segments, int tasks)
     {
-        var shares = Enumerable.Range(0, tasks).Select(_ => new List<OutputPiece>()).ToList();
-        var loads = new PriorityQueue<int, (long Bytes, int Task)>(Enumerable.Range(0, tasks).Select(i => (i, (0L, i))));
-        foreach (var piece in segments.GroupBy(s => s.Partition.GetValueOrDefault(SplitNames.PartitionNumber)).SelectMany(Pack).OrderByDescending(p => p.Bytes))
-        {
-            loads.TryDequeue(out var task, out var load);
-            shares[task].Add(piece);
-            loads.Enqueue(task, (load.Bytes + piece.Bytes, task));
-        }
-
-        return shares;
+        var pieces = segments.GroupBy(s => s.Partition.GetValueOrDefault(SplitNames.PartitionNumber)).SelectMany(Pack);
+        return LoadBalancer.Assign(pieces, tasks, piece => piece.Bytes);
     }
 
     // A large partition is written in several pieces, which fit the disk and keep several tasks busy.

@@ -1,3 +1,4 @@
+using Pipeline.Jobs;
 using Pipeline.Sql;
 
 namespace Pipeline.Batch;
@@ -40,19 +41,11 @@ internal static class PartitionLayout
         var total = Enumerable.Range(0, partitions).Sum(p => tables.Sum(table => table.BytesOf(p).Sum()));
         var even = Math.Max(1, total / Math.Min(TaskPacking.Partitions(total, options), partitions));
         if (tables is [{ Table.Ranges: > 0 } ranges]) return InOrder(ranges, partitions, even);
-        var shares = Enumerable.Range(0, partitions).SelectMany(p => Split(tables, p, even)).Where(s => s.Bytes > 0).OrderByDescending(s => s.Bytes).ToList();
+        var shares = Enumerable.Range(0, partitions).SelectMany(p => Split(tables, p, even)).Where(s => s.Bytes > 0).ToList();
         var wanted = TaskPacking.FillWaves((int)((shares.Sum(s => s.Bytes) + even - 1) / even), total, cores);
         wanted = Math.Max(wanted, minTasks);
-        var tasks = Enumerable.Range(0, Math.Clamp(wanted, 1, Math.Max(1, shares.Count))).Select(_ => new List<PartitionShare>()).ToList();
-        var loads = new PriorityQueue<int, (long Bytes, int Task)>(tasks.Select((_, i) => (i, (0L, i))));
-        foreach (var (share, bytes) in shares)
-        {
-            loads.TryDequeue(out var task, out var load);
-            tasks[task].Add(share);
-            loads.Enqueue(task, (load.Bytes + bytes, task));
-        }
-
-        return tasks;
+        var tasks = LoadBalancer.Assign(shares, Math.Clamp(wanted, 1, Math.Max(1, shares.Count)), share => share.Bytes);
+        return tasks.ConvertAll(task => task.ConvertAll(own => own.Share));
     }
 
     /// <summary>How many tasks put small tables together that were dealt out, so that each task of a join reads them whole and its last table stays where it

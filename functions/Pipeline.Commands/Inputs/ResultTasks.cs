@@ -21,20 +21,9 @@ internal sealed class ResultTasks(IObjectStore store)
 
         // A program may take a second to start, so there are few tasks, in full waves.
         var waves = (files.Sum(file => file.Length) / (TaskBytes * result.Tasks)) + 1;
-        var shares = Balance(files, (int)Math.Min(files.Count, waves * result.Tasks));
-        return (result, shares.ConvertAll(share => new CommandTask("", new Dictionary<string, string>(), share)));
+        var shares = LoadBalancer.Assign(files, (int)Math.Min(files.Count, waves * result.Tasks), file => file.Length);
+        return (result, shares.ConvertAll(share => new CommandTask("", new Dictionary<string, string>(), share.ConvertAll(AsInput))));
     }
 
-    private static List<List<InputFile>> Balance(List<ObjectInfo> files, int tasks)
-    {
-        var shares = Enumerable.Range(0, tasks).Select(_ => new List<InputFile>()).ToList();
-        var lightest = new PriorityQueue<List<InputFile>, long>(shares.Select(share => (share, 0L)));
-        foreach (var file in files.OrderByDescending(file => file.Length))
-        {
-            lightest.TryDequeue(out var share, out var bytes);
-            share!.Add(InputFile.Of($"result/{Path.GetFileName(file.Path)}", file));
-            lightest.Enqueue(share, bytes + file.Length);
-        }
-        return shares;
-    }
+    private static InputFile AsInput(ObjectInfo file) => InputFile.Of($"result/{Path.GetFileName(file.Path)}", file);
 }
