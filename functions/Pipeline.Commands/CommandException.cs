@@ -7,8 +7,11 @@ internal sealed class CommandException(string message, string? advice = null, st
 {
     /// <inheritdoc cref="JobFaults.Describe"/>
     public static JobError? Describe(Exception exception, string activity) => exception is CommandException e
-        ? new JobError(e.Message, e.Task ?? activity, Advice: e.Advice)
+        ? new JobError(e.Message, e.Task ?? activity, Advice: e.Advice) { Code = e.Code }
         : JobFaults.Describe(exception, activity);
+
+    /// <inheritdoc cref="JobError.Code"/>
+    public string? Code { get; init; }
 
     private string? Advice => advice;
 

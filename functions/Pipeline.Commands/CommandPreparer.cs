@@ -27,6 +27,8 @@ internal sealed class CommandPreparer(
         if (earlier is not null && spec is { Gang: null, Stdin: null or ProgramStreams.Terminal })
         {
             reused = await ReuseTasksAsync(earlier, run, plan, ct);
+            if (spec.Output is { SameColumns: true })
+                await new ColumnAgreement(store, run).InheritAsync(earlier, reused, ct);
             if (reused.Count > 0)
                 plan = plan with { Warnings = [.. plan.Warnings, await DescribeReuseAsync(earlier, run, plan, reused, ct)] };
         }

@@ -46,6 +46,7 @@ internal static class ErrorCodes
     public const string StorageFull = "storage-full";
     public const string Unavailable = "unavailable";
     public const string TaskFailed = "task-failed";
+    public const string NoOutput = "no-output";
 
     /// <summary>The code of an exception, or of the nearest one that it wraps; null if none has one.</summary>
     public static string? Of(Exception? exception)

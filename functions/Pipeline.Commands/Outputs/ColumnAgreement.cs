@@ -15,7 +15,7 @@ internal sealed class ColumnAgreement(IObjectStore store, JobRun run)
         if (footer.Rows == 0)
             return;
         var own = footer.Columns.Index().ToDictionary(column => column.Item.Name, column => TypeOf(footer, column.Index));
-        var (other, expected) = _first ??= await store.GetOrAddAsync($"{run.Folder}columns.json", new FirstFile(task, own), ct);
+        var (other, expected) = _first ??= await store.GetOrAddAsync(PathOf(run), new FirstFile(task, own), ct);
         if (!own.Keys.ToHashSet().SetEquals(expected.Keys))
         {
             throw new InvalidDataException(
@@ -24,6 +24,16 @@ internal sealed class ColumnAgreement(IObjectStore store, JobRun run)
         if (own.Keys.FirstOrDefault(name => !MayMerge(own[name], expected[name])) is { } column)
             throw new InvalidDataException($"Its column '{column}' is {own[column]}, but that of task {other} is {expected[column]}.");
     }
+
+    /// <summary>Holds the run to the columns of an earlier one, if the tasks that it reuses of that have rows.</summary>
+    public async Task InheritAsync(JobRun earlier, IEnumerable<TaskResult> reused, CancellationToken ct)
+    {
+        var withRows = reused.FirstOrDefault(result => result.Staged.Any(file => !file.IsEmpty));
+        if (withRows is not null && await store.FindAsync<FirstFile>(PathOf(earlier), ct) is { } first)
+            await store.TryAddAsync(PathOf(run), first with { Task = withRows.Task }, ct);
+    }
+
+    private static string PathOf(JobRun run) => $"{run.Folder}columns.json";
 
     // Null if the column has no values.
     private static string? TypeOf(ParquetFooter footer, int column) =>

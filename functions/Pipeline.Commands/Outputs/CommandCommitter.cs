@@ -138,7 +138,12 @@ internal sealed class CommandCommitter(
         JobRun run, CommandPlan plan, OutputSpec output, List<StagedFile> files, Dictionary<string, long> statistics, CancellationToken ct)
     {
         if (files.Count == 0)
-            throw new CommandException($"No task has written a file that matches '{output.Files}'.", "Correct output.files.");
+        {
+            throw new CommandException($"No task has written a file that matches '{output.Files}'.", "Correct output.files.")
+            {
+                Code = ErrorCodes.NoOutput,
+            };
+        }
         if (plan.Spec.Gang is not null && files.CountBy(file => file.Path).FirstOrDefault(file => file.Value > 1).Key is { } path)
         {
             throw new CommandException(
