@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from conftest import Server
 
-from pipeline_client import App, FunctionError, JobError, PipelineError, Progress, RequestError, connect
+from pipeline_client import App, FunctionError, JobError, PipelineError, PipelineWarning, Progress, RequestError, connect
 from pipeline_client._jobs import Jobs
 
 NOTEBOOK = """
@@ -81,9 +81,28 @@ def test_a_script_is_rejected_before_it_runs(app: App, table: str) -> None:
 
 
 @pytest.mark.long
-def test_tasks_that_disagree_fail_before_the_rest_run(app: App, table: str) -> None:
-    with pytest.raises(JobError, match=r"1 of 6 tasks failed, and 1 completed\. Its rows have the columns"):
+def test_tasks_that_disagree_fail_before_the_rest_run_and_after_a_restart(server: Server, app: App, table: str) -> None:
+    with pytest.raises(JobError, match=r"1 of 6 tasks failed, and 1 completed\. Its rows have the columns") as failure:
         app.map_batches("from range(1000)", lambda _: {f"c{os.getpid()}": 1}, table, tasks=6, parallel=1)
+
+    jobs, failed = Jobs(server.api, progress=False), failure.value.job_id
+    with pytest.raises(JobError, match=r"1 of 6 tasks failed, and 1 completed\. Its rows have the columns"):
+        jobs.wait(jobs.submit({**server.api.get(f"jobs/{failed}/spec"), "from": failed}))
+
+
+@pytest.mark.long
+def test_a_variable_that_the_function_would_lack_is_named(app: App, table: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    def read(_: object) -> object:
+        def seed() -> str:
+            return os.getenv("SEED", "default")
+
+        return {"seed": seed(), "rate": os.environ["RATE"]}
+
+    for name in ("SEED", "RATE", "UNUSED"):
+        monkeypatch.setenv(name, "7")
+    with pytest.warns(PipelineWarning, match="Pass SEED in the option env"):
+        app.map_batches("select 1", read, table, env={"RATE": "2"})
+    assert app.sql(f"from {table}").to_numpy().tolist() == [["default", "2"]]
 
 
 @pytest.mark.long
@@ -102,10 +121,14 @@ def test_files_arrive_whole_and_share_processes(app: App, table: str, tmp_path: 
         file.parent.mkdir(exist_ok=True)
         file.write_bytes(content)
 
-    app.map_files(files, lambda path: {"hash": hashlib.sha256(path.read_bytes()).digest(), "process": os.getpid()}, table, tasks=2)
+    def describe(path: Path) -> object:
+        return {"name": path.name, "hash": hashlib.sha256(path.read_bytes()).digest(), "process": os.getpid()}
+
+    app.map_files(files, describe, table, tasks=2)
 
     rows = app.sql(f"from {table}")
     assert dict(zip(rows.file, rows.hash, strict=True)) == {file.as_posix(): hashlib.sha256(data).digest() for file, data in files.items()}
+    assert rows.name.tolist() == [Path(file).name for file in rows.file]
     assert rows.process.nunique() == 2
     assert app.map_files(tmp_path / "**" / "same", lambda path: {"name": path.name}, table, mode="replace").rows == 20
 
@@ -125,7 +148,9 @@ def test_the_output_is_one_commit_after_a_retry_and_a_kill(server: Server, app: 
 
     with ThreadPoolExecutor() as threads:
         job = threads.submit(app.map_groups, "select i % 20 as k, i from range(999) r(i)", "k", copy, table, tasks=4, retries=1)
+        job.add_done_callback(lambda _: running.touch())
         wait_for(running)
+        assert not job.done(), job.result()
         server.kill()
         with pytest.raises(PipelineError, match="No app is running"):
             connect(root=server.root)

@@ -2,6 +2,7 @@
 
 import datetime
 import decimal
+import math
 import os
 import random
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ import pytest
 
 from pipeline_client import App, PipelineError, PipelineWarning, RequestError
 from pipeline_client._protocol import Frame
+from pipeline_client._schema import ResultSchema
 
 SEED = int(os.environ.get("PIPELINE_SEED", "1"))
 VALUES = {
@@ -121,6 +123,36 @@ def test_batches_have_every_row_once_and_take_the_types_of_the_table(app: App, t
     app.map_batches(query, count, f"s{table}.t", batch_size=70, parameters={"count": 1001}, mode="append")
     totals = app.sql(f"select k, sum(n)::int, note from s{table}.t group by all order by k")
     assert totals.to_numpy().tolist() == [[0, 501, "new"], [1, 500, "new"], [9, 0, "new"]]
+
+
+@pytest.mark.parametrize(
+    ("type_", "exact", "rounded"),
+    [
+        (pa.decimal128(9, 2), [cents / 100 for cents in range(-999, 999)], 1.23456),
+        (pa.float32(), [0.1, 2.0**-30, math.nan, math.inf], 1 / 3),
+        (pa.decimal128(38, 18), [0.1, 1e15, 1e-10], 1e-19),
+        (pa.float32(), [1e38], 1e39),
+        (pa.float64(), [decimal.Decimal("0.10000000000000000000")], decimal.Decimal("0.10000000000000000001")),
+        (pa.list_(pa.struct({"x": pa.float32()})), [[{"x": 0.1}, None], []], [{"x": 1 / 3}]),
+    ],
+)
+def test_a_result_is_converted_only_if_it_keeps_its_digits(type_: pa.DataType, exact: list[object], rounded: object) -> None:
+    schema = ResultSchema(pa.schema({"a": type_}), pa.schema([]), is_appended=True)
+    assert schema.conform(pa.table({"a": [*exact, None]})).schema.types == [type_]
+    with pytest.raises(TypeError, match=r"would become|data loss"):
+        schema.conform(pa.table({"a": [*exact, None, rounded]}))
+
+
+@pytest.mark.long
+def test_an_index_that_may_be_data_is_kept_or_reported(app: App, table: str) -> None:
+    sales = pd.DataFrame({"n": [5, 6]}, index=[2020, 2021])
+    with pytest.warns(PipelineWarning, match="rename_axis"):
+        app.write(sales, table)
+    with pytest.warns(PipelineWarning, match="rename_axis") as reported:
+        app.map_groups("from range(20) r(i)", "i", lambda _: sales, table, mode="replace")
+    assert len(reported) == 1
+    app.write(sales.rename_axis("year"), table, mode="replace")
+    assert app.sql(f"from {table} order by n").year.tolist() == [2020, 2021]
 
 
 @pytest.mark.long

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any, Literal, NoReturn, Unpack, overload
 import pyarrow as pa
 
 from ._discovery import find_local_app
-from ._frames import check_frame, from_arrow, to_arrow
+from ._errors import warn
+from ._frames import INDEX_WARNING, check_frame, from_arrow, loses_index, to_arrow
 from ._http import Connection
 from ._jobs import Jobs
 from ._mapping import MapJob, MapOptions, MapResult
@@ -70,6 +71,8 @@ class App:
 
     def write(self, rows: object, into: str, *, mode: Mode = "fail") -> int:
         """Writes a pandas or Polars frame, an Arrow table or a list of dicts to a table in one commit. Returns the number of rows."""
+        if loses_index(rows):
+            warn([INDEX_WARNING])
         return upload(self._jobs, to_arrow(rows), into, mode)
 
     def map_groups(

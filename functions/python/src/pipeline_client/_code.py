@@ -4,6 +4,7 @@ import dis
 import importlib.util
 import io
 import linecache
+import os
 import pickle
 import sys
 from collections.abc import Iterator
@@ -32,6 +33,8 @@ class PackedFunction:
         self.pickle = buffer.getvalue()
         self.sources = pickler.sources
         self.modules = _find_local_modules(pickler.imports)
+        codes = [*pickler.codes, *(code for file in self.modules.values() for code in _codes_of_file(file))]
+        self.variables = _find_variables(codes)
 
 
 class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
@@ -40,6 +43,7 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
     def __init__(self, file: io.BytesIO) -> None:
         super().__init__(file)
         self.imports: set[str] = set()
+        self.codes: list[CodeType] = []
         self.sources: dict[str, list[str]] = {}
 
     def reducer_override(self, value: object) -> Any:
@@ -48,6 +52,7 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
             self.imports.add(value.__name__)
         elif isinstance(value, CodeType):
             self.imports.update(_imports_of(value))
+            self.codes.append(value)
             self.sources[value.co_filename] = linecache.getlines(value.co_filename)
         elif reduced is NotImplemented or not isinstance(value, type | FunctionType):
             self.imports.add(str(getattr(value, "__module__", "")))
@@ -55,10 +60,23 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
 
 
 def _imports_of(code: CodeType) -> Iterator[str]:
-    yield from (instruction.argval for instruction in dis.get_instructions(code) if instruction.opname == "IMPORT_NAME")
+    return (instruction.argval for instruction in dis.get_instructions(code) if instruction.opname == "IMPORT_NAME")
+
+
+def _find_variables(codes: list[CodeType]) -> set[str]:
+    """Returns the environment variables of this process that the code names, if it reads any."""
+    if all({"environ", "getenv"}.isdisjoint(code.co_names) for code in codes):
+        return set()
+    strings = {constant for code in codes for constant in code.co_consts if isinstance(constant, str)}
+    # Those of the shell and of the client, such as its key, are not for tasks.
+    return {name for name in strings & os.environ.keys() if not name.startswith(("_", "PIPELINE_"))}
+
+
+def _with_nested(code: CodeType) -> Iterator[CodeType]:
+    yield code
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
-            yield from _imports_of(constant)
+            yield from _with_nested(constant)
 
 
 def _find_local_modules(imports: set[str]) -> dict[str, Path]:
@@ -74,13 +92,13 @@ def _find_local_modules(imports: set[str]) -> dict[str, Path]:
         spec = getattr(sys.modules[name], "__spec__", None) if name in sys.modules else importlib.util.find_spec(name)
         for path, file in _files_of(spec) if spec else ():
             found[path] = file
-            pending.extend(_imports_of_file(file))
+            pending.extend(name for code in _codes_of_file(file) for name in _imports_of(code))
     return found
 
 
-def _imports_of_file(file: Path) -> list[str]:
+def _codes_of_file(file: Path) -> list[CodeType]:
     try:
-        return list(_imports_of(compile(file.read_bytes(), file, "exec"))) if file.suffix == ".py" else []
+        return list(_with_nested(compile(file.read_bytes(), file, "exec"))) if file.suffix == ".py" else []
     except SyntaxError:
         return []  # If the function imports it, the task reports that.
 

@@ -18,11 +18,12 @@ class RequestError(PipelineError):
 
 
 class JobError(PipelineError):
-    """A job has failed or was cancelled."""
+    """A job has failed or was cancelled. `code` is one of the API's error codes, if one applies."""
 
-    def __init__(self, message: str, job_id: str) -> None:
+    def __init__(self, message: str, job_id: str, code: str | None = None) -> None:
         super().__init__(message)
         self.job_id = job_id
+        self.code = code
 
 
 class FunctionError(JobError):

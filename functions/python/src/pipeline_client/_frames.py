@@ -9,6 +9,8 @@ import pyarrow as pa
 from ._protocol import Frame
 from ._types import is_string
 
+INDEX_WARNING = "A pandas index of integers without a name is not written. Keep it with rename_axis(NAME), or use reset_index(drop=True)."
+
 
 def check_frame(frame: Frame) -> Frame:
     if frame not in get_args(Frame):
@@ -42,6 +44,18 @@ def to_arrow(rows: Any) -> pa.Table:
     return _from_dicts([rows])
 
 
+def loses_index(rows: Any, input_rows: int = 0) -> bool:
+    """Whether to_arrow drops an index that may be data, because it has other values than the positions of the rows or of their input."""
+    pandas = sys.modules.get("pandas")
+    if not (pandas and isinstance(rows, pandas.DataFrame) and len(rows) and _is_numbering(rows.index)):
+        return False
+    return bool(rows.index.hasnans or rows.index.min() < 0 or rows.index.max() >= max(len(rows), input_rows))
+
+
+def _is_numbering(index: Any) -> bool:
+    return bool(index.names == [None] and (index.dtype.kind in "iu" or len(index) == 0))
+
+
 def _to_pandas(table: pa.Table) -> Any:
     import pandas
 
@@ -61,8 +75,7 @@ def _to_pandas(table: pa.Table) -> Any:
 def _from_pandas(frame: Any) -> pa.Table:
     # An index is data, as after groupby() or describe(), unless it only numbers the rows or repeats columns.
     index = frame.index
-    is_numbering = index.names == [None] and (index.dtype.kind in "iu" or len(index) == 0)
-    if not is_numbering and not (index.name in frame and index.equals(frame.set_index(index.name).index)):
+    if not _is_numbering(index) and not (index.name in frame and index.equals(frame.set_index(index.name).index)):
         frame = frame.reset_index()
     return _from_columns(list(frame.items()))
 

@@ -71,6 +71,8 @@ class MapJob:
         self._into = into
         self._tasks = options.get("tasks")
         self._function = PackedFunction(function)
+        if lacking := sorted(self._function.variables - options.get("env", {}).keys()):
+            warn([f"The tasks do not get your environment variables. Pass {', '.join(lacking)} in the option env."])
         self._name = re.sub(r"[^A-Za-z0-9_]", "", getattr(function, "__name__", "")).strip("_")[:40] or "function"
         python = options.get("python", sys.executable if jobs.connection.is_local else "python3")
         mode = options.get("mode", "fail")
@@ -109,8 +111,7 @@ class MapJob:
         for index, file in enumerate(sorted(sizes, key=sizes.__getitem__, reverse=True)):
             load, task = loads[0]
             heapq.heapreplace(loads, (load + sizes[file] + 1, task))
-            # Globs skip hidden names.
-            path = f"{protocol.INPUTS_FOLDER}/{task}/{index}/{file.name.lstrip('.')}"
+            path = f"{protocol.INPUTS_FOLDER}/{task}/{index}/{file.name}"
             by_task[task][path] = file.as_posix()
             contents[path] = file
         return self._run(Files(by_task), {"count": count}, contents, LogFollower(self._jobs, self._name, len(sizes), "files"))
@@ -127,17 +128,18 @@ class MapJob:
             protocol.WORK_FILE: pickle.dumps(work),
         }
         # A glob that starts with a folder's name may mean a dataset, which would become a source of the table.
-        globs = [f"*{protocol.CODE_FOLDER}/**", *([f"*{protocol.INPUTS_FOLDER}/{{task}}/**"] if files else [])]
+        globs = [f"*{protocol.CODE_FOLDER}/**", *([f"*{protocol.INPUTS_FOLDER}/{{task}}"] if files else [])]
         job_id = self._jobs.submit({**self._spec, "each": each, "files": globs, "snapshot": send_snapshot(self._jobs, contents)})
         try:
             output = self._jobs.wait(job_id, follower)
         except JobError as error:
             raise self._explain(error) from None
+        warn(sorted(follower.warnings))
         return MapResult(self._into, output["statistics"]["rowsWritten"], job_id)
 
     def _explain(self, error: JobError) -> JobError:
         """A job's error has only the last lines of a traceback. The archive of the failed task has all of it."""
-        if "No task has written a file" in str(error):
+        if error.code == "no-output":
             return FunctionError("The function has returned no columns. To create an empty table, set the option schema.", error.job_id)
         connection = self._jobs.connection
         tasks = connection.get(f"jobs/{error.job_id}/archives")["tasks"]

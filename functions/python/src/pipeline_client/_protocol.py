@@ -16,6 +16,7 @@ ERROR_FILE = "function-error.txt"
 # Without this, a library that exits with code 0 would end a task as a success.
 DONE_FILE = "function-finished"
 PROGRESS_PREFIX = "pipeline progress: "
+WARNING_PREFIX = "pipeline warning: "
 
 
 @dataclass(frozen=True)

@@ -1,6 +1,7 @@
 """Holds the results of a function to one schema."""
 
 import pyarrow as pa
+import pyarrow.compute as pc
 
 from ._types import INTERVAL, check_storable, children, is_interval, is_string, to_intervals, to_storable
 
@@ -37,7 +38,7 @@ class ResultSchema:
         column = to_storable(name, column)
         try:
             if not _are_alike(column.type, expected):
-                raise pa.ArrowInvalid("Return one type for it.")
+                raise pa.ArrowInvalid
             if INTERVAL in (column.type, expected):
                 self.types[name] = INTERVAL
                 return column if column.type == INTERVAL else to_intervals(column)
@@ -45,9 +46,42 @@ class ResultSchema:
                 schemas = [pa.schema({name: type_}) for type_ in (expected, column.type)]
                 self.types[name] = pa.unify_schemas(schemas, promote_options="permissive").types[0]
                 check_storable(name, self.types[name])
-            return column.cast(self.types[name])
+            return _cast(column, self.types[name])
         except pa.ArrowException as error:
-            raise TypeError(f"Its column {name!r} is {column.type}, but {expected} is expected. {error}") from None
+            advice = f"Convert it in the function. {error}".rstrip()
+            raise TypeError(f"Its column {name!r} is {column.type}, but {expected} is expected. {advice}") from None
+
+
+def _cast(column: pa.ChunkedArray, type_: pa.DataType) -> pa.ChunkedArray:
+    # Directly, Arrow would miss the float that is nearest to a decimal, and give a float's decimal digits that it is not printed with.
+    types = (column.type, type_)
+    needs_strings = any(map(pa.types.is_decimal, types)) and any(map(pa.types.is_floating, types))
+    converted = (column.cast(pa.string()) if needs_strings else column).cast(type_)
+    _check_digits(column, converted)
+    return converted
+
+
+def _check_digits(before: pa.ChunkedArray, after: pa.ChunkedArray) -> None:
+    """Arrow's safe cast checks integers, but rounds between floats and decimals."""
+    if before.type in (after.type, pa.null()) or pa.types.is_integer(before.type):
+        return
+    if pa.types.is_floating(before.type) and pa.types.is_floating(after.type) and before.type.bit_width < after.type.bit_width:
+        return
+    if before.type.num_fields:
+        for pair in zip(_flatten(before), _flatten(after), strict=True):
+            _check_digits(*pair)
+    elif pa.types.is_floating(before.type) or pa.types.is_floating(after.type):
+        # As a float32, 0.1 has other bits but the same digits.
+        differs = pc.and_not(pc.not_equal(before, after.cast(before.type, safe=False)), pc.is_nan(before))
+        before, printed = before.filter(differs), after.filter(differs).cast(pa.string())
+        if (row := pc.index(pc.equal(before, printed.cast(before.type)), False).as_py()) >= 0:
+            raise pa.ArrowInvalid(f"{before[row]} would become {printed[row]}.")
+
+
+def _flatten(column: pa.ChunkedArray) -> list[pa.ChunkedArray]:
+    if pa.types.is_map(column.type):
+        column = column.cast(pa.list_(column.type.field(0)))
+    return list(column.flatten()) if pa.types.is_struct(column.type) else [pc.list_flatten(column)]
 
 
 def _are_alike(one: pa.DataType, other: pa.DataType) -> bool:

@@ -12,9 +12,9 @@ from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 from typing import Any
 
-from ._frames import to_arrow
+from ._frames import INDEX_WARNING, loses_index, to_arrow
 from ._inputs import open_reader
-from ._protocol import DONE_FILE, ERROR_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROGRESS_PREFIX, WORK_FILE, Work
+from ._protocol import DONE_FILE, ERROR_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROGRESS_PREFIX, WARNING_PREFIX, WORK_FILE, Work
 from ._results import ResultWriter
 
 
@@ -43,17 +43,21 @@ def _run(work: Work, task: int, folder: Path) -> None:
     writer = ResultWriter(folder / OUTPUT_FOLDER, work, reader.schema, reader.keys)
     function = _load(work, folder)
     progress = ProgressReporter()
+    has_lost_index = False
     for rows in reader:
         argument = reader.argument(rows)
         try:
             for result in _call(function, argument):
                 with _checking_result():
                     writer.add(to_arrow(result), rows)
+                has_lost_index = has_lost_index or loses_index(result, rows.num_rows)
         except BaseException as error:
             cause = f"Its result is not valid. {error}" if isinstance(error, UserError) else _traceback(error)
             raise UserError(f"{cause}\nThe function failed for {reader.title(rows)}.") from None
         progress.add(rows.num_rows)
     writer.close()
+    if has_lost_index:
+        print(f"{WARNING_PREFIX}{INDEX_WARNING}")
     progress.report()
 
 
