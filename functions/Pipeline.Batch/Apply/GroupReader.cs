@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DuckDB.NET.Native;
 using Pipeline.Sql;
 
@@ -47,6 +48,7 @@ internal sealed class GroupReader<T>(FunctionTask task) : IDisposable
     }
 
     // Returns whether the group may go on in the next chunk.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool ReadFromChunk()
     {
         var (rows, counter, isBatch) = (Rows, _record.Counter, _keys.Length == 0);

@@ -8,7 +8,6 @@ internal sealed class QueryTasks(
     TaskWriter writer, BatchInputs inputs, PartitionedOutput partitioned, SortedResult sorted, DividedTask divided)
 {
     private const int ManyPartitions = 8;
-    private const long RowsWorthADictionary = 100_000;
 
     public async Task<TaskReport> RunBlockAsync(BatchPlan plan, BatchTaskRef task, BlockStage stage, CancellationToken ct)
     {
@@ -115,11 +114,13 @@ internal sealed class QueryTasks(
         DuckDbSession session, IReadOnlyList<ColumnSchema> columns, int partitions, Func<int, int, string> sql, string folder,
         bool isRandom, CancellationToken ct, long expectedRows = 0)
     {
-        var areSmall = partitions >= ManyPartitions && expectedRows < partitions * RowsWorthADictionary;
+        var areSmall = partitions >= ManyPartitions && expectedRows < partitions * DuckDbSession.RowsWorthADictionary;
         for (var passes = 1; ; passes *= 4)
         {
             try
             {
+                if (passes == 1 && session.ShouldBufferPartitions(columns, partitions, expectedRows))
+                    return await session.WriteBufferedPartitionsAsync(sql(0, passes), columns, partitions, folder, ct);
                 var files = new List<WrittenFile>();
                 for (var pass = 0; pass < passes; pass++)
                     files.AddRange(await session.WritePartitionsAsync(sql(pass, passes), columns, folder, ct, areSmall));

@@ -27,6 +27,10 @@ internal abstract unsafe class VectorCodec(string vectorType)
         foreach (var (index, codec) in codecs.Index()) codec.Bind(NativeMethods.DataChunks.DuckDBDataChunkGetVector(chunk, index));
     }
 
+    /// <summary>Reads a vector's validity mask, which is null if all rows have values.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool IsNull(ulong* validity, int row) => validity is not null && (validity[row >> 6] & (1UL << row)) == 0;
+
     /// <summary>Turns to another vector, or to one whose memory has moved.</summary>
     public virtual void Bind(IntPtr vector)
     {
@@ -51,7 +55,7 @@ internal abstract unsafe class VectorCodec(string vectorType)
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    protected bool IsNull(int row) => _validity is not null && (_validity[row >> 6] & (1UL << row)) == 0;
+    protected bool IsNull(int row) => IsNull(_validity, row);
 }
 
 /// <inheritdoc/>

@@ -15,15 +15,15 @@ internal interface IChunkSource
     int Fill(DuckDBDataChunk chunk, int maxRows);
 }
 
-/// <summary>A table function that reads an <see cref="IChunkSource"/> once.</summary>
+/// <summary>A table function that reads an <see cref="IChunkSource"/> to its end.</summary>
 /// <param name="source">The rows.</param>
 /// <param name="types">A result with the types of its vectors.</param>
 internal sealed unsafe class ChunkScan(IChunkSource source, StreamingResult types) : IDisposable
 {
     public const string Sql = $"SELECT * FROM {Name}()";
+    public const int ChunkRows = 2_048;
 
     private const string Name = "chunk_scan";
-    private const int ChunkRows = 2_048;
 
     private GCHandle<ChunkScan> _self;
     private ExceptionDispatchInfo? _failure;

@@ -64,18 +64,6 @@ public sealed partial class DuckDbSession
     internal Task WriteRunAsync(string sql, IReadOnlyList<ColumnSchema> stored, string path, long groupRows, CancellationToken ct) =>
         CopyAsync(sql, stored, stored.Select(c => c.Type), path, $"{ShortLived}, USE_TMP_FILE false", ct, groupRows);
 
-    /// <summary>Runs a query into a file for each value of its last column, which the files do not have; the others come back exactly.</summary>
-    /// <param name="sql">A query without a semicolon at its end.</param>
-    /// <param name="columns">Its result's columns but for the last, which is the number of a partition.</param>
-    /// <param name="folder">Where the files go.</param>
-    /// <param name="cancellationToken">Interrupts the query; what was written is then incomplete.</param>
-    /// <param name="areSmall">Whether each file gets too few rows for a large dictionary to pay.</param>
-    internal Task<IReadOnlyList<WrittenFile>> WritePartitionsAsync(
-        string sql, IReadOnlyList<ColumnSchema> columns, string folder, CancellationToken cancellationToken, bool areSmall = false) =>
-        CopyAsync(sql, [.. columns, new ColumnSchema(SplitNames.PartitionNumber, "INTEGER")], [.. columns.Select(c => ParquetCarrier.Exact(c.Type)!), "INTEGER"], folder,
-            $"{ShortLived}, PARTITION_BY ({SplitNames.PartitionNumber}), OVERWRITE_OR_IGNORE true"
-            + (areSmall ? ", DICTIONARY_SIZE_LIMIT 1024" : ""), cancellationToken);
-
     /// <summary>
     /// Runs a query into Parquet for people and other programs: types that Parquet lacks are written as the nearest one that loses
     /// nothing (HUGEINT as DECIMAL(38,0), ENUM and BIT as text, ...), names that repeat get a number.

@@ -61,6 +61,19 @@ public sealed class FunctionValueTests
     }
 
     [Fact]
+    public async Task Apply_ToRowsThatOverflowThePartitionBuffer_EqualsGroupBy()
+    {
+        using var app = new FunctionBed((IReadOnlyList<Item> rows) => new[] { new { Total = rows.Sum(row => row.Id) } });
+        app.Bed.Add("t/0.parquet", "select id, repeat('k', 200) || nullif(id % 50, 0) as k from range(200000) r(id)");
+
+        Assert.Null(await app.TryAsync("select *, 1 as same, 2 as same from t", FunctionBed.By("k"), new { memoryPerTask = "128MB" }));
+
+        var (reads, writes) = ((CountingStore)app.Bed.Get<IObjectStore>()).Take();
+        Assert.True(reads <= 70 && writes <= 40, $"{reads} reads and {writes} writes");
+        await app.AssertResultAsync("select k, sum(id)::bigint as total from t group by k");
+    }
+
+    [Fact]
     public async Task Apply_ByACollatedKey_GroupsAsSqlDoes()
     {
         using var app = new FunctionBed(Summarize);
