@@ -17,7 +17,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <summary>Counts the slots of a cluster, by which large inputs are split.</summary>
     internal ClusterSlots? Slots { get; init; }
 
-    internal BatchFunctions Functions { get; init; } = BatchFunctions.None;
+    internal FunctionRunner Functions { get; init; } = FunctionRunner.None;
 
     internal Topology Topology { get; init; } = Topology.Distributed;
 

@@ -24,7 +24,7 @@ public static class BatchServices
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
             Disk = TaskDisk.Of(provider.GetService<IConfiguration>()),
-            Functions = provider.GetRequiredService<BatchFunctions>(),
+            Functions = provider.GetRequiredService<FunctionRunner>(),
             Topology = provider.GetService<Topology>() ?? Topology.Distributed,
             Reader = provider.GetRequiredService<PlanningQueries>(),
             Catalog = new Lazy<CatalogReader>(provider.GetRequiredService<CatalogReader>),
@@ -49,11 +49,11 @@ public static class BatchServices
             new BatchScoring(provider.GetRequiredService<IRowScorers>()) { Notifier = provider.GetService<IDriftNotifier>() })
         .AddSingleton(QueryPlanner.Create)
         .AddSingleton<DividedTask>()
-        .AddSingleton<BatchFunctions>()
+        .AddSingleton<FunctionRunner>()
         .AddSingleton(provider =>
         {
             var runner = ActivatorUtilities.CreateInstance<BatchTaskRunner>(provider);
-            runner.Writer.Functions = provider.GetRequiredService<BatchFunctions>();
+            runner.Writer.Functions = provider.GetRequiredService<FunctionRunner>();
             return runner;
         })
         .AddSingleton(provider => new QueryCache(

@@ -134,7 +134,7 @@ public sealed class QueryPlanner
         binder.Parser.IsForGenerated = IsForGenerated;
         var query = await binder.Parser.ParseAsync(sql, cancellationToken);
         new SqlChecker(sql, tables).Check(query);
-        if (Distribution is not null) ResultDistribution.EnsureUnordered(query);
+        Distribution?.EnsureUnordered(query);
         if (OpenPivots.AreIn(query))
             throw new SqlException(SqlErrorKind.Forbidden, "Here, PIVOT needs a list of values: PIVOT … ON column IN (…).");
         foreach (var table in tables.Where(t => Reads(query, t))) binder.AddTable(table.Name, table.Columns);

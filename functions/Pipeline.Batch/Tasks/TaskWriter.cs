@@ -25,7 +25,7 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
     // The rows of the running task that lie outside its model's training range.
     private static readonly AsyncLocal<StrongBox<long>?> s_outsideRange = new();
 
-    public BatchFunctions Functions { get; set; } = BatchFunctions.None;
+    public FunctionRunner Functions { get; set; } = FunctionRunner.None;
 
     /// <summary>The folder beside a task's local file, for a file per partition.</summary>
     public static string PartitionsFolder(string file) => Path.ChangeExtension(file, null) + Path.DirectorySeparatorChar;

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Sql;
@@ -37,6 +38,15 @@ internal sealed partial class RecordMapper
             : throw new NotSupportedException($"{type.Name} needs a public constructor whose parameters are among its properties.");
     }
 
+    // A computed property needs no column, but an auto-property that nothing sets would keep its default for every row.
+    private static bool IsFilled(PropertyInfo property, ParameterInfo[] parameters)
+    {
+        if (property.CanWrite || parameters.Any(parameter => Sets(parameter, property))) return true;
+        if (!property.GetMethod!.IsDefined(typeof(CompilerGeneratedAttribute))) return false;
+        throw new NotSupportedException(
+            $"{property.ReflectedType!.Name}.{property.Name} cannot be set. Give it an init accessor, or mark it [NotMapped].");
+    }
+
     private static bool Sets(ParameterInfo parameter, PropertyInfo property) =>
         NameScope.Same(parameter.Name!, property.Name) && parameter.ParameterType == property.PropertyType;
 
@@ -59,10 +69,11 @@ internal sealed partial class RecordMapper
         if (!IsRecord(type) || type.GetFields(BindingFlags.Public | BindingFlags.Instance).Length > 0)
             throw new NotSupportedException($"{type.Name} must be a record or a class with a property, not a field, for each column.");
         var properties = type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Where(property => property.CanRead && property.GetIndexParameters().Length == 0).ToList();
+            .Where(property => property.CanRead && property.GetIndexParameters().Length == 0)
+            .Where(property => !property.IsDefined(typeof(NotMappedAttribute))).ToList();
         var constructor = _isRead ? ConstructorOf(type, properties) : null;
         var parameters = constructor?.GetParameters() ?? [];
-        var fields = properties.Where(property => !_isRead || property.CanWrite || parameters.Any(one => Sets(one, property)))
+        var fields = properties.Where(property => !_isRead || IsFilled(property, parameters))
             .Select(property => new RecordField(
                 property.GetCustomAttribute<ColumnAttribute>()?.Name ?? ClrTypes.NameOf(property), property,
                 CodecOf(property, _nullability.Create(property), depth)))

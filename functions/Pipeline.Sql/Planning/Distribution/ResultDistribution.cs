@@ -12,13 +12,15 @@ internal sealed record ResultDistribution(IReadOnlyList<string> By, IReadOnlyLis
     internal IReadOnlyList<RecordField>? Fields { get; init; }
 
     /// <exception cref="SqlException">The query asks for an order that its rows would lose.</exception>
-    public static void EnsureUnordered(JsonObject query)
+    public void EnsureUnordered(JsonObject query)
     {
         var modifiers = query.Objects("modifiers").ToList();
+        if (!modifiers.Exists(modifier => modifier.Objects("orders").Any())) return;
         var selectsRows = ModifierBinder.LimitOf(query) is not null || modifiers.Exists(one => one.Objects("distinct_on_targets").Any());
-        if (selectsRows || !modifiers.Exists(modifier => modifier.Objects("orders").Any())) return;
+        if (selectsRows && SortBy.Count > 0) return;
+        var advice = selectsRows ? "If it only selects rows, put it in a subquery." : "Remove it.";
         throw new SqlException(SqlErrorKind.Forbidden,
-            "The rows are spread over tasks, so ORDER BY would have no effect. Remove it. To order each group's rows, set 'sortBy'.");
+            $"The rows are spread over tasks, so they would lose the order of ORDER BY. {advice} To order a group's rows, set 'sortBy'.");
     }
 
     /// <summary>

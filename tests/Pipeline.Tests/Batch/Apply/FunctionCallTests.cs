@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations.Schema;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Batch;
@@ -75,6 +76,7 @@ public sealed class FunctionCallTests
     [InlineData("select 1 as zone, 5000000000 as miles, 1 as fare", "out of range")]
     [InlineData("select 1 as zone, 1 as miles, 0.123456789012345678901234567891 as fare", "more digits than a decimal")]
     [InlineData($"{Trips} order by miles", "set 'sortBy'")]
+    [InlineData($"{Trips} order by miles limit 9", "put it in a subquery")]
     [InlineData($"create table t as {Trips}", "It needs a SELECT")]
     [LongData("select 1 as zone, 1 as miles, 1 as fare from range(2000000)", "the group zone = 1 exceed the task's 64")]
     public async Task Apply_ToRowsThatDoNotFit_SaysWhy(string query, string expected)
@@ -97,6 +99,7 @@ public sealed class FunctionCallTests
         AssertRejected((List<Trip> rows) => rows.Select(row => (row.Miles, row.Fare)), "must be a record");
         AssertRejected((List<Trip> _) => new[] { new { Day = DayOfWeek.Monday } }, "Day has type DayOfWeek");
         AssertRejected((List<Trip> _) => new[] { new Chain(1, null) }, "contains itself");
+        AssertRejected((List<Tagged> rows) => rows, "Tagged.Tags cannot be set");
 
         void AssertRejected(Delegate function, string expected, string name = "f") => Assert.Contains(
             expected, Assert.Throws<ArgumentException>(() => services.AddBatchFunction(name, function)).Message, StringComparison.Ordinal);
@@ -105,4 +108,14 @@ public sealed class FunctionCallTests
     internal sealed record Trip(int Miles, decimal Fare);
 
     internal sealed record Chain(int Link, Chain? Next);
+
+    internal sealed record Tagged(int Id)
+    {
+        public int Next => Id + 1;
+
+        [NotMapped]
+        public object Gate { get; } = new();
+
+        public List<string> Tags { get; } = [];
+    }
 }

@@ -4,9 +4,9 @@ using Pipeline.Sql;
 namespace Pipeline.Batch;
 
 /// <summary>Plans and runs the functions that an app has registered.</summary>
-internal sealed class BatchFunctions(IEnumerable<BatchFunction> functions, IServiceScopeFactory? scopes)
+internal sealed class FunctionRunner(IEnumerable<BatchFunction> functions, IServiceScopeFactory? scopes)
 {
-    public static BatchFunctions None { get; } = new([], null);
+    public static FunctionRunner None { get; } = new([], null);
 
     /// <summary>The fields that a spec's function reads; null if it names none of the app.</summary>
     public IReadOnlyList<RecordField>? FieldsOf(ApplySpec spec) =>
