@@ -8,6 +8,9 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
 {
     private const int ParallelReads = 32;
 
+    // A task sorts all of its groups before it calls a function. Small sorts take less memory, and no more time.
+    private const long ApplyTaskBytes = 8 << 20;
+
     /// <summary>Has the splits of a large job.</summary>
     internal PlanOutline Outline => new(plans);
 
@@ -51,8 +54,15 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
             return new StageLayout(0) { Relays = (await plans.WriteAsync(stage.JobRun, relays, ct, RelaysName(stage.Stage))).Tasks.Count };
         var shares = PartitionLayout.Deal(
             inputs.ConvertAll(input => (input.Table, input.Bytes)), reduce.Partitions, plan.Options, Math.Max(1, plan.Cores),
-            plan.Apply is { } apply && plan.MakesResult(reduce) ? apply.Distribution.Tasks : 1);
+            MinTasksOf(plan, reduce, inputs.SelectMany(input => input.Bytes)));
         return await StoreAsync(stage, shares, Name(stage.Stage), ct);
+    }
+
+    private static int MinTasksOf(BatchPlan plan, ReduceStage reduce, IEnumerable<long[]> bytes)
+    {
+        if (plan.Apply is not { Distribution.Tasks: var slots } || !plan.MakesResult(reduce)) return 1;
+        var waves = (bytes.Sum(partitions => partitions.Sum()) / (slots * ApplyTaskBytes)) + 1;
+        return (int)Math.Min(waves * slots, reduce.Partitions);
     }
 
     // These shares have a name of their own, so that an earlier version cannot take them for those of the first level.

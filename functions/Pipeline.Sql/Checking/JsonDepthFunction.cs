@@ -49,12 +49,9 @@ internal static unsafe partial class JsonDepthFunction
             return;
         }
 
-        Reference(output, vector);
+        OwnedChunk.Reference(output, vector);
     }
 
     [LibraryImport("duckdb", EntryPoint = "duckdb_logical_type_set_alias", StringMarshalling = StringMarshalling.Utf8)]
     private static partial void SetAlias(DuckDBLogicalType type, string alias);
-
-    [LibraryImport("duckdb", EntryPoint = "duckdb_vector_reference_vector")]
-    private static partial void Reference(IntPtr target, IntPtr source);
 }

@@ -69,7 +69,7 @@ internal sealed unsafe class ChunkScan(IChunkSource source, StreamingResult type
     {
         for (var i = 0; i < source.VectorTypes.Count; i++)
         {
-            using var type = NativeMethods.Query.DuckDBColumnLogicalType(ref types.Native, i);
+            using var type = types.TypeOf(i);
             DuckDBBindAddResultColumn(info, SplitNames.Column(i), type);
         }
     }

@@ -44,14 +44,14 @@ public sealed partial class DuckDbSession
     private List<WrittenFile> WriteBuffered(
         StreamingResult rows, IReadOnlyList<ColumnSchema> columns, int partitions, string folder, CancellationToken stop)
     {
-        using var buffer = new PartitionBuffer(ExactTypes(columns), partitions, PartitionBufferBytes);
+        using var buffer = new PartitionBuffer(rows, ExactTypes(columns), partitions);
         using var writer = Open();
         using var scan = new ChunkScan(buffer, rows);
         scan.Register(writer.Native);
         Directory.CreateDirectory(folder);
         var select = TypedSql(ChunkScan.Sql, columns, buffer.VectorTypes);
         var files = new List<WrittenFile>();
-        while (buffer.Load(rows))
+        while (buffer.Load(PartitionBufferBytes))
         {
             for (var partition = 0; partition < partitions; partition++)
             {

@@ -29,6 +29,9 @@ internal sealed class StreamingResult : IDisposable
 
     public ref DuckDBResult Native => ref _result;
 
+    /// <summary>The type of a column, which the caller disposes of.</summary>
+    public DuckDBLogicalType TypeOf(int column) => NativeMethods.Query.DuckDBColumnLogicalType(ref _result, column);
+
     /// <summary>The next rows, which the caller disposes of; null at the end.</summary>
     public DuckDBDataChunk? Fetch()
     {
