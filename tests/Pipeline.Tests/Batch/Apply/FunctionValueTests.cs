@@ -1,4 +1,6 @@
 using System.ComponentModel.DataAnnotations.Schema;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Batch;
 using Pipeline.Storage;
 using Pipeline.Tests.Batch.Scale;
@@ -50,7 +52,7 @@ public sealed class FunctionValueTests
     [Fact]
     public async Task Apply_ToManyGroupsOfAWideTable_StaysWithinItsRequestsAndBytes()
     {
-        using var app = new FunctionBed(Summarize);
+        using var app = new FunctionBed(Summarize, StopClock);
         app.Bed.Add("t/0.parquet", "select sha256(id::text) as unused, id, id % 5000 as k from range(50000) r(id)");
 
         Assert.Null(await app.TryAsync("select * from t", FunctionBed.By("k")));
@@ -63,7 +65,7 @@ public sealed class FunctionValueTests
     [Fact]
     public async Task Apply_ToRowsThatOverflowThePartitionBuffer_EqualsGroupBy()
     {
-        using var app = new FunctionBed((IReadOnlyList<Item> rows) => new[] { new { Total = rows.Sum(row => row.Id) } });
+        using var app = new FunctionBed((IReadOnlyList<Item> rows) => new[] { new { Total = rows.Sum(row => row.Id) } }, StopClock);
         app.Bed.Add("t/0.parquet", "select id, repeat('k', 200) || nullif(id % 50, 0) as k from range(200000) r(id)");
 
         Assert.Null(await app.TryAsync("select *, 1 as same, 2 as same from t", FunctionBed.By("k"), new { memoryPerTask = "128MB" }));
@@ -141,6 +143,10 @@ public sealed class FunctionValueTests
             instance.Duck.ReadStrings("select (k, sum(id))::text from t group by k order by k"),
             instance.Duck.ReadStrings($"select (k, list_sum(ids))::text from '{folder}/part-*.parquet' order by k"));
     }
+
+    // A running task polls for its cancellation, so its requests would depend on the speed of the machine.
+    private static void StopClock(IServiceCollection services) =>
+        services.AddSingleton<TimeProvider>(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
 
     private static IEnumerable<Summary> Summarize(IReadOnlyList<Item> rows)
     {
