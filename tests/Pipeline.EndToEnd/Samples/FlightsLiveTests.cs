@@ -32,7 +32,8 @@ public sealed class FlightsLiveTests : IDisposable
             var hours = await _sample.RunAsync("run", SampleFolder.Sample("flights-live", "next-hour.json"), "--top", "100000", "-o", "csv", "-q");
             Assert.Equal(
                 _sample.Duck.Rows($"""
-                    with hours as (from '{_sample.Streamed("arrivals")}' where window_end <= {Until(0, Learnt)} and flights >= 3)
+                    with hours as (from read_parquet({_sample.Committed("arrivals")})
+                        where window_end <= {Until(0, Learnt)} and flights >= 3)
                     select count(*) from hours h semi join hours n on n.destination = h.destination and n.window_end = h.window_end + interval '1 hour'
                     """)[0][0],
                 _sample.Duck.Value($"select count(*) from '{_sample.Dataset("next-hour")}' where window_end + interval '1 hour' <= {Until(0, Learnt)}"));
@@ -81,10 +82,10 @@ public sealed class FlightsLiveTests : IDisposable
             select f.destination, {{columns}}time_bucket(interval '1 hour', f.arrived) + interval '1 hour' as e, count(*) as flights, round(avg(f.delay), 1) + 0 as mean_delay, max(f.delay) as worst_delay
             from (from flights limit {{count}} offset {{first}}) f {{join}} group by all {{having}}
             """),
-        $"select destination, {(columns.Length > 0 ? "city, " : "")}window_end, flights, mean_delay + 0, worst_delay from read_parquet('{{0}}') where window_end <= {until}",
+        $"select destination, {(columns.Length > 0 ? "city, " : "")}window_end, flights, mean_delay + 0, worst_delay from read_parquet({{0}}) where window_end <= {until}",
         $"e <= {until}");
 
     private List<object?[]> Forecast(string until) => _sample.Duck.Rows(
         $"select destination, window_end, flights, mean_delay, worst_delay, next_delay "
-        + $"from '{_sample.Streamed("forecast")}' where window_end <= {until} order by all");
+        + $"from read_parquet({_sample.Committed("forecast")}) where window_end <= {until} order by all");
 }

@@ -18,8 +18,16 @@ internal sealed class SampleFolder : IDisposable
     /// <summary>The files of a dataset, for DuckDB.</summary>
     public string Dataset(string name) => $"{Folder[".pipeline", "store", "datasets", name]}/**/*.parquet";
 
-    /// <summary>Those that a stream has written. Every five minutes, a compaction may put copies of their rows beside them.</summary>
-    public string Streamed(string name) => $"{Folder[".pipeline", "store", "datasets", name]}/**/*.stream~*.parquet";
+    /// <summary>The files in a table's log, as a SQL list. A compaction or a killed writer leaves others with the same rows.</summary>
+    public string Committed(string name)
+    {
+        var folder = Folder[".pipeline", "store", "datasets", name];
+        var files = Duck.Rows($"""
+            with log as materialized (from read_ndjson_objects('{folder}/_delta_log/0*.json'))
+            select json ->> '$.add.path' from log except select json ->> '$.remove.path' from log
+            """).Select(row => row[0]).OfType<string>();
+        return $"[{string.Join(", ", files.Select(file => $"'{folder}/{Uri.UnescapeDataString(file)}'"))}]";
+    }
 
     /// <summary>Runs a command that must succeed.</summary>
     public async Task<PipelineCommand.Outcome> RunAsync(params string[] args) => (await PipelineCommand.RunAsync(Folder.Path, args)).Expect(0);
@@ -31,7 +39,6 @@ internal sealed class SampleFolder : IDisposable
     /// <param name="filter">Which rows of the oracle count; null for all.</param>
     public async Task ExpectAsync(string dataset, string oracle, string actual, string? filter = null)
     {
-        var files = Streamed(dataset);
         var wanted = Sorted(filter is null ? oracle : $"select * from ({oracle}) where {filter}");
         List<string> rows = [];
         try
@@ -47,7 +54,7 @@ internal sealed class SampleFolder : IDisposable
         {
             try
             {
-                return Sorted(string.Format(CultureInfo.InvariantCulture, actual, files));
+                return Sorted(string.Format(CultureInfo.InvariantCulture, actual, Committed(dataset)));
             }
             catch (DuckDB.NET.Data.DuckDBException)
             {

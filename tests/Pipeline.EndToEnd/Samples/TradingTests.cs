@@ -38,12 +38,12 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
         await _sample.ExpectAsync(inSql ? "prices" : "vwap",
             $"select symbol, {Window} as w, {Window} + interval '10 seconds' as e, round(sum(price * size) / sum(size), 6) as vwap, "
                 + $"sum(size)::bigint as volume, count(*) as trades from {ticks} group by all",
-            "select symbol, window_start, window_end, round(vwap, 6), volume, trades from read_parquet('{0}') where window_end < timestamp '2026-01-31 09:40'");
+            "select symbol, window_start, window_end, round(vwap, 6), volume, trades from read_parquet({0}) where window_end < timestamp '2026-01-31 09:40'");
         // A tick is in the six windows of a minute that begin at most a minute before it.
         await _sample.ExpectAsync("bars", $"""
             select symbol, w, w + interval '1 minute' as e, arg_min(price, id) as open, max(price) as high, min(price) as low, arg_max(price, id) as close, sum(size)::bigint as volume
             from (select *, unnest([{Window} - to_seconds(10 * i) for i in range(6)]) as w from {ticks}) group by all
-            """, "select symbol, window_start, window_end, open, high, low, close, volume from read_parquet('{0}') where window_end < timestamp '2026-01-31 09:40'");
+            """, "select symbol, window_start, window_end, open, high, low, close, volume from read_parquet({0}) where window_end < timestamp '2026-01-31 09:40'");
         var movers = _sample.Duck.Rows($"select symbol from (select symbol, 100 * (arg_max(price, id) / arg_min(price, id) - 1) as percent from {ticks} group by symbol, {Window} having count(*) > 1) where abs(round(percent, 2)) > 1");
         var alerts = await Poll.UntilAsync(
             async () => JsonDocument.Parse((await _sample.RunAsync("stream", "alerts", "movers", "--top", "1000", "-o", "json")).Out).RootElement.GetProperty("alerts").EnumerateArray().Count(a => a.GetProperty("windowEnd").GetDateTimeOffset().Minute < 40), n => n >= movers.Count);
@@ -61,7 +61,7 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
         var generated = new TradeGenerator(3, DateTimeOffset.Parse(Start, CultureInfo.InvariantCulture), TradeGenerator.UsualRate).Orders().Take(20_000);
         var expected = Executions([.. generated.Select(e => JsonSerializer.Deserialize<JsonElement>(e.Body.Span))]);
 
-        await _sample.ExpectAsync("executions", $"select * from (values {string.Join(", ", expected)}) t", "select order_id::bigint, price from read_parquet('{0}') where status = 'executed'");
+        await _sample.ExpectAsync("executions", $"select * from (values {string.Join(", ", expected)}) t", "select order_id::bigint, price from read_parquet({0}) where status = 'executed'");
         var report = await _sample.RunAsync("run", SampleFolder.Sample("trading", "executions.json"), "-o", "csv", "-q");
         Assert.Equal(expected.Count, report.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1).Sum(line => int.Parse(line.Split(',')[2], CultureInfo.InvariantCulture)));
     }
