@@ -235,9 +235,10 @@ public sealed class VolunteerTests : IAsyncLifetime, IDisposable
     {
         using var other = ProjectKey.Create();
         var work = await _server.Scheduler.AddAsync(_server.Store, "u1", s_input);
-        var tampering = new Tampering((path, document) =>
+        var tampering = new Tampering((_, document) =>
         {
-            if (path != "/api/grid/work" || document["assignments"] is not JsonArray { Count: > 0 } assignments)
+            // A heartbeat's response may bring the task first.
+            if ((document["assignments"] ?? document["resend"]) is not JsonArray { Count: > 0 } assignments)
                 return;
             var (signed, assignment) = (assignments[0]!, assignments[0]!["assignment"]!);
             switch (how)
