@@ -49,7 +49,7 @@ internal static unsafe partial class JsonDepthFunction
             return;
         }
 
-        OwnedChunk.Reference(output, vector);
+        NativeVectors.Reference(output, vector);
     }
 
     [LibraryImport("duckdb", EntryPoint = "duckdb_logical_type_set_alias", StringMarshalling = StringMarshalling.Utf8)]

@@ -9,6 +9,7 @@ public sealed partial class DuckDbSession
 
     private const long RowsWorthACopy = 20_000;
     private const long MaxPartitionBufferBytes = 128 << 20;
+    private const int MinRowGroupsPerBuffer = 8;
 
     // The buffer is not part of DuckDB's memory.
     private long PartitionBufferBytes => Math.Min(MaxPartitionBufferBytes, _options.MemoryLimitBytes / 4);
@@ -30,9 +31,22 @@ public sealed partial class DuckDbSession
         && rows <= PartitionBufferBytes / PartitionBuffer.RowBytes(ExactTypes(columns));
 
     /// <summary>Does what <see cref="WritePartitionsAsync"/> does. Each time that the buffer fills, a partition gets a file.</summary>
-    internal Task<List<WrittenFile>> WriteBufferedPartitionsAsync(
-        string sql, IReadOnlyList<ColumnSchema> columns, int partitions, string folder, CancellationToken ct) =>
-        StreamAsync(PartitionedSql(sql, columns), (rows, stop) => WriteBuffered(rows, columns, partitions, folder, stop), ct);
+    /// <exception cref="SqlMemoryException">The folder has been deleted, so that a retry has its disk space.</exception>
+    internal async Task<List<WrittenFile>> WriteBufferedPartitionsAsync(
+        string sql, IReadOnlyList<ColumnSchema> columns, int partitions, string folder, CancellationToken ct)
+    {
+        Directory.CreateDirectory(folder);
+        try
+        {
+            return await StreamAsync(
+                PartitionedSql(sql, columns), (rows, stop) => WriteBuffered(rows, columns, partitions, folder, stop), ct);
+        }
+        catch (SqlMemoryException)
+        {
+            PortableFile.DeleteFolder(folder);
+            throw;
+        }
+    }
 
     private static List<string> ExactTypes(IReadOnlyList<ColumnSchema> columns) => [.. columns.Select(c => ParquetCarrier.Exact(c.Type)!)];
 
@@ -45,14 +59,15 @@ public sealed partial class DuckDbSession
         StreamingResult rows, IReadOnlyList<ColumnSchema> columns, int partitions, string folder, CancellationToken stop)
     {
         using var buffer = new PartitionBuffer(rows, ExactTypes(columns), partitions);
-        using var writer = Open();
+        using var writer = Open(new DuckDbSessionOptions { MemoryLimitBytes = _options.MemoryLimitBytes });
         using var scan = new ChunkScan(buffer, rows);
         scan.Register(writer.Native);
-        Directory.CreateDirectory(folder);
         var select = TypedSql(ChunkScan.Sql, columns, buffer.VectorTypes);
         var files = new List<WrittenFile>();
         while (buffer.Load(PartitionBufferBytes))
         {
+            // The writer has its own copy of a row group.
+            var maxGroupRows = PartitionBufferBytes / MinRowGroupsPerBuffer / buffer.BytesPerRow;
             for (var partition = 0; partition < partitions; partition++)
             {
                 stop.ThrowIfCancellationRequested();
@@ -60,7 +75,7 @@ public sealed partial class DuckDbSession
                 if (count == 0) continue;
                 var path = Path.Combine(folder, $"{files.Count}.parquet");
                 var options = $"{PartitionEncoding(count < RowsWorthADictionary)}, USE_TMP_FILE false";
-                writer.Execute(CopySql(select, columns.Count, path, options));
+                writer.Execute(CopySql(select, columns.Count, path, options, maxGroupRows));
                 scan.Complete();
                 var key = new Dictionary<string, string?> { [SplitNames.PartitionNumber] = SqlText.Number(partition) };
                 files.Add(new WrittenFile(path, count, key));

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using DuckDB.NET.Native;
 using static DuckDB.NET.Native.NativeMethods.DataChunks;
 using static DuckDB.NET.Native.NativeMethods.Vectors;
@@ -6,7 +5,7 @@ using static DuckDB.NET.Native.NativeMethods.Vectors;
 namespace Pipeline.Sql;
 
 /// <summary>One of DuckDB's chunks with its flat vectors. It frees them when it is disposed of.</summary>
-internal sealed unsafe partial class OwnedChunk : IDisposable
+internal sealed unsafe class OwnedChunk : IDisposable
 {
     private readonly DuckDBDataChunk _chunk;
 
@@ -29,10 +28,6 @@ internal sealed unsafe partial class OwnedChunk : IDisposable
         return chunk.IsInvalid ? throw new InsufficientMemoryException("There is no memory to buffer rows.") : new(chunk, types.Length);
     }
 
-    /// <summary>Makes a vector share the values of another, which then stay alive as long as it needs them.</summary>
-    [LibraryImport("duckdb", EntryPoint = "duckdb_vector_reference_vector")]
-    public static partial void Reference(nint target, nint source);
-
     /// <summary>The total length of the values of a VARCHAR or BLOB column.</summary>
     public long BytesOfStrings(int column)
     {
@@ -49,7 +44,8 @@ internal sealed unsafe partial class OwnedChunk : IDisposable
 
     public void ShareWith(DuckDBDataChunk target)
     {
-        for (var column = 0; column < Vectors.Length; column++) Reference(DuckDBDataChunkGetVector(target, column), Vectors[column]);
+        for (var column = 0; column < Vectors.Length; column++)
+            NativeVectors.Reference(DuckDBDataChunkGetVector(target, column), Vectors[column]);
     }
 
     public void Dispose() => _chunk.Dispose();

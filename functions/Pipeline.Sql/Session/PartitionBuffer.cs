@@ -12,13 +12,16 @@ internal sealed class PartitionBuffer(StreamingResult rows, IReadOnlyList<string
     private readonly DuckDBLogicalType[] _nativeTypes = [.. Enumerable.Range(0, types.Count).Select(rows.TypeOf)];
     private readonly int[] _strings = [.. Enumerable.Range(0, types.Count).Where(column => types[column] is "VARCHAR" or "BLOB" or "JSON")];
     private readonly long _chunkBytes = ChunkScan.ChunkRows * RowBytes(types);
-    private readonly PartitionIndex _index = new(partitions);
+    private readonly PartitionSorter _sorter = new(partitions);
     private long _bytes;
     private bool _hasEnded;
     private int _partition;
     private int _next;
 
     public IReadOnlyList<string> VectorTypes => types;
+
+    /// <summary>The average memory of a row that it has loaded.</summary>
+    public long BytesPerRow => _bytes / _chunks.Sum(chunks => chunks.Sum(chunk => (long)chunk.Rows));
 
     /// <summary>Whether the memory of a type's values can be measured.</summary>
     public static bool Supports(string type) => DuckDbType.Parse(type)
@@ -65,7 +68,7 @@ internal sealed class PartitionBuffer(StreamingResult rows, IReadOnlyList<string
     public void Dispose()
     {
         Clear();
-        _index.Dispose();
+        _sorter.Dispose();
         Array.ForEach(_nativeTypes, type => type.Dispose());
     }
 
@@ -73,15 +76,15 @@ internal sealed class PartitionBuffer(StreamingResult rows, IReadOnlyList<string
     {
         using var source = new OwnedChunk(chunk, types.Count + 1);
         _bytes += _strings.Sum(source.BytesOfStrings);
-        _index.Build(source.Vectors[^1], source.Rows);
+        _sorter.Sort(source.Vectors[^1], source.Rows);
         for (var partition = 0; partition < _chunks.Length; partition++)
         {
-            var (start, end) = _index.RangeOf(partition);
+            var (start, end) = _sorter.RangeOf(partition);
             while (start < end)
             {
                 var target = FindRoom(_chunks[partition]);
                 var count = Math.Min(end - start, ChunkScan.ChunkRows - target.Rows);
-                _index.Copy(source, start, count, target);
+                _sorter.Copy(source, start, count, target);
                 start += count;
             }
         }

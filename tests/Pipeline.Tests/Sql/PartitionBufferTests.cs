@@ -42,6 +42,21 @@ public sealed class PartitionBufferTests : IDisposable
         var files = await CompareAsync("select i, repeat('x', 1000) as s from range(40000) r(i)", "i", partitions: 2, memory: 64 << 20);
 
         Assert.Equal(6, files.Count);
+        using var reader = DuckDbSession.Open();
+        var largest = $"select max(row_group_num_rows)::text from parquet_metadata({SqlText.File(files[0].Path)})";
+        Assert.Equal(["2048"], reader.ReadStrings(largest));
+    }
+
+    [Fact]
+    public async Task WriteBufferedPartitions_ThatRunsOutOfMemory_LeavesNoFile()
+    {
+        using var session = DuckDbSession.Open(new DuckDbSessionOptions { MemoryLimitBytes = 32 << 20 });
+        const string Rows = "select repeat('x', if(i < 20480, 1000, 40000)), 0 from range(22528) r(i)";
+
+        await Assert.ThrowsAsync<SqlMemoryException>(
+            () => session.WriteBufferedPartitionsAsync(Rows, [new("s", "VARCHAR")], 1, _folder["own"], default));
+
+        Assert.Empty(Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories));
     }
 
     [Fact]

@@ -5,17 +5,17 @@ using DuckDB.NET.Native;
 namespace Pipeline.Sql;
 
 /// <summary>A selection vector that orders the rows of a chunk by partition, with a stable counting sort.</summary>
-internal sealed unsafe partial class PartitionIndex(int partitions) : IDisposable
+internal sealed unsafe partial class PartitionSorter(int partitions) : IDisposable
 {
     private readonly nint _selection = CreateSelection(ChunkScan.ChunkRows);
 
     // Where each partition starts in the selection vector, and where the last one ends.
     private readonly int[] _offsets = new int[partitions + 1];
 
-    /// <summary>Indexes another chunk, given the INTEGER vector with the partitions of its rows.</summary>
+    /// <summary>Sorts another chunk, given the INTEGER vector with the partitions of its rows.</summary>
     /// <remarks>A job of a few seconds would end before tiered compilation optimizes it.</remarks>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public void Build(nint vector, int rows)
+    public void Sort(nint vector, int rows)
     {
         var partitionOf = new ReadOnlySpan<int>(NativeMethods.Vectors.DuckDBVectorGetData(vector), rows);
         var order = new Span<int>(DataOf(_selection), ChunkScan.ChunkRows);
@@ -26,10 +26,10 @@ internal sealed unsafe partial class PartitionIndex(int partitions) : IDisposabl
         for (var row = rows - 1; row >= 0; row--) order[--offsets[partitionOf[row]]] = row;
     }
 
-    /// <summary>The positions of a partition's rows in the index.</summary>
+    /// <summary>The positions of a partition's rows in the selection vector.</summary>
     public (int Start, int End) RangeOf(int partition) => (_offsets[partition], _offsets[partition + 1]);
 
-    /// <summary>Appends the rows at some positions of the index to a chunk that has room for them.</summary>
+    /// <summary>Appends the rows at some of those positions to a chunk that has room for them.</summary>
     public void Copy(OwnedChunk source, int start, int count, OwnedChunk target)
     {
         for (var column = 0; column < target.Vectors.Length; column++)
