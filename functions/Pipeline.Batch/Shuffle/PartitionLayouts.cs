@@ -61,8 +61,7 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
     private static int MinTasksOf(BatchPlan plan, ReduceStage reduce, IEnumerable<long[]> bytes)
     {
         if (plan.Apply is not { Distribution.Tasks: var slots } || !plan.MakesResult(reduce)) return 1;
-        var waves = (bytes.Sum(partitions => partitions.Sum()) / (slots * ApplyTaskBytes)) + 1;
-        return (int)Math.Min(waves * slots, reduce.Partitions);
+        return LoadBalancer.CountTasks(reduce.Partitions, bytes.Sum(partitions => partitions.Sum()), ApplyTaskBytes, slots);
     }
 
     // These shares have a name of their own, so that an earlier version cannot take them for those of the first level.

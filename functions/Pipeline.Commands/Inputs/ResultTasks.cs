@@ -20,8 +20,8 @@ internal sealed class ResultTasks(IObjectStore store)
             throw new SpecException(Pointer, $"The result of job '{job}' has been deleted. Run it again.");
 
         // A program may take a second to start, so there are few tasks, in full waves.
-        var waves = (files.Sum(file => file.Length) / (TaskBytes * result.Tasks)) + 1;
-        var shares = LoadBalancer.Assign(files, (int)Math.Min(files.Count, waves * result.Tasks), file => file.Length);
+        var tasks = LoadBalancer.CountTasks(files.Count, files.Sum(file => file.Length), TaskBytes, result.Tasks);
+        var shares = LoadBalancer.Assign(files, tasks, file => file.Length);
         return (result, shares.ConvertAll(share => new CommandTask("", new Dictionary<string, string>(), share.ConvertAll(AsInput))));
     }
 
