@@ -222,9 +222,10 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [RequiresRole(Role.Submitter)]
     [Query("upload", UploadId.Description + " Without it, the files that were uploaded without an id are added.")]
     [Query("replace", "1: the uploaded files replace all existing data in the dataset.", 0, 1, 0)]
+    [Query("ifEmpty", "1: 409 if the dataset has rows at the commit, or files that wait for an import job. It needs an id.", 0, 1, 0)]
     [Answers(200, typeof(DatasetView))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
-    [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Policy, ProblemTypes.StorageFull)]
+    [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
     public async Task<IActionResult> CompleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/datasets/{name}/complete")] HttpRequest request,
         string name,
@@ -233,6 +234,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     {
         var replace = Responses.Number(request.Query, "replace", 0, 1) == 1;
         var upload = UploadId.Read(request.Query);
+        if (Responses.Number(request.Query, "ifEmpty", 0, 1) == 1)
+            return await CompleteIfEmptyAsync(name, upload, replace, cancellationToken);
         // The blob trigger may not have noticed copied files yet.
         if (upload is null) await receipts.NoteNewAsync(name, cancellationToken);
         await receipts.ReleaseAsync(name, cancellationToken);
@@ -272,6 +275,17 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     {
         await writer.Completer.AbortAsync(name, UploadId.Check(upload), cancellationToken);
         return new NoContentResult();
+    }
+
+    private async Task<IActionResult> CompleteIfEmptyAsync(string name, string? upload, bool replace, CancellationToken ct)
+    {
+        if (upload is null)
+            throw new SpecException("", "'ifEmpty' needs 'upload'. Send the files with an id.", ProblemTypes.InvalidRequest);
+        // An import job makes its own commit.
+        if (await receipts.FindFirstWaitingAsync(name, ct) is { } file)
+            throw new ConflictException($"'{file}' waits to be imported into the dataset. Choose another name, or append to it.");
+        var commit = await writer.CompleteAsync(name, upload, replace, ct, ifEmpty: true);
+        return await CommitResponse.CreateAsync(commit?.Table, () => datasets.DescribeAsync(name, ct), commit?.Summary);
     }
 }
 

@@ -280,9 +280,10 @@ public sealed class DatasetWriter(
 
     /// <summary>Completes the upload with an id.</summary>
     /// <returns>What it has done; null if no file was waiting.</returns>
-    internal async Task<UploadCommit?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
+    internal async Task<UploadCommit?> CompleteAsync(
+        string dataset, string? upload, bool replace, CancellationToken ct, bool ifEmpty = false)
     {
-        var commit = await Completer.CompleteAsync(dataset, upload, replace, ct);
+        var commit = await Completer.CompleteAsync(dataset, upload, replace, ct, ifEmpty);
         try
         {
             if (commit is null) await catalog.FindAsync(dataset, ct);

@@ -14,6 +14,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>Says of the latest version whether the commit is still to be made; null for always.</summary>
     public Func<DeltaSnapshot?, bool>? IsNeeded { get; init; }
 
+    /// <summary>Whether the commit throws <see cref="DatasetNotEmptyException"/> if the version before it has rows.</summary>
+    public bool IfEmpty { get; init; }
+
     /// <summary>What a job has computed the files from; null for an upload.</summary>
     public IReadOnlyList<DataSource>? Sources { get; init; }
 
@@ -59,6 +62,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             var added = isCommitted[false].ToList();
             if (IsNeeded?.Invoke(table) == false || (added.Count == 0 && described.Count > 0))
                 return null;
+            if (IfEmpty && table is not null && await RowsAsync(table, [.. table.Files.Values], ct) > 0)
+                throw new DatasetNotEmptyException(dataset);
             var change = new TableChange("WRITE")
             {
                 Added = added,

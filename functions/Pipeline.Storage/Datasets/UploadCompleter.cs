@@ -12,16 +12,17 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     /// <param name="upload">The upload's id; null for the files that were uploaded without one.</param>
     /// <param name="replace">Whether they replace all that the dataset has.</param>
     /// <param name="ct">Cancels the commit.</param>
+    /// <param name="ifEmpty">Whether they are rejected if the dataset has rows.</param>
     /// <returns>What they have done; null if there are none.</returns>
     /// <exception cref="StorageException">They are rejected, and have been removed.</exception>
-    public async Task<UploadCommit?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
+    public async Task<UploadCommit?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct, bool ifEmpty = false)
     {
         for (var attempt = 1; ; attempt++)
         {
             var waiting = await WaitingAsync(dataset, path => DatasetUploads.UploadOf(path) == upload, ct);
             try
             {
-                if (waiting.Count > 0) return await CommitAsync(dataset, waiting, replace, ct);
+                if (waiting.Count > 0) return await CommitAsync(dataset, waiting, replace, ifEmpty, ct);
                 await tables.FindAsync(dataset, ct);
                 return null;
             }
@@ -34,18 +35,18 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
 
     /// <summary>Commits files, or throws and leaves them where they are. Of several uploads of one name, the last counts.</summary>
     public Task<UploadCommit> CommitLatestAsync(
-        string dataset, IReadOnlyList<ObjectInfo> files, bool replace, Overwrite overwrite, CancellationToken ct)
+        string dataset, IReadOnlyList<ObjectInfo> files, bool replace, Overwrite overwrite, CancellationToken ct, bool ifEmpty = false)
     {
         var latest = files.GroupBy(file => DatasetUploads.ShownName(file.Path)).Select(same => same.MaxBy(file => file.LastModified)!)
             .ToList();
-        var committer = new UploadCommitter(store, catalog, tables) { Overwrite = overwrite };
+        var committer = new UploadCommitter(store, catalog, tables) { Overwrite = overwrite, IfEmpty = ifEmpty };
         return committer.CommitAsync(dataset, latest, replace, ct, [.. files.Except(latest)]);
     }
 
     /// <summary>Commits one file at once.</summary>
     /// <exception cref="StorageException">It is rejected, and has been removed.</exception>
     public async Task<UploadSummary> CommitAsync(string dataset, ObjectInfo file, CancellationToken ct) =>
-        (await CommitAsync(dataset, [file], replace: false, ct)).Summary;
+        (await CommitAsync(dataset, [file], replace: false, ifEmpty: false, ct)).Summary;
 
     /// <summary>Deletes the files of an upload that was not completed.</summary>
     public async Task AbortAsync(string dataset, string upload, CancellationToken ct)
@@ -91,7 +92,8 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
         return waiting.FindAll(file => unloaded.Find(file) is null);
     }
 
-    private async Task<UploadCommit> CommitAsync(string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, CancellationToken ct)
+    private async Task<UploadCommit> CommitAsync(
+        string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, bool ifEmpty, CancellationToken ct)
     {
         // Errors of the dataset's own files are no reason to reject new ones.
         if (!replace)
@@ -104,9 +106,9 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
                 files[i] = await PseudonymiseAsync(files[i], hidden, ct);
             files = [.. files.DistinctBy(file => file.Path)];
-            commit = await CommitLatestAsync(dataset, files, replace, Overwrite.None, ct);
+            commit = await CommitLatestAsync(dataset, files, replace, Overwrite.None, ct, ifEmpty);
         }
-        catch (StorageException e) when (IsRejection(e))
+        catch (StorageException e) when (IsRejection(e) || e is DatasetNotEmptyException)
         {
             await RejectAsync(dataset, files, hidden.Count > 0, e, ct);
             throw;

@@ -120,6 +120,17 @@ public sealed class ImportReceipts(IObjectStore store)
         return waiting;
     }
 
+    /// <summary>The path of a file that waits, held or not; null if there is none.</summary>
+    internal async Task<string?> FindFirstWaitingAsync(string dataset, CancellationToken ct)
+    {
+        await foreach (var (path, _) in WaitingAsync(dataset, ct))
+        {
+            if (await store.FindAsync(DatasetFolders.Container, path, ct) is { } file && !await IsDoneAsync(file, ct)) return path;
+        }
+
+        return null;
+    }
+
     /// <summary>Notes that a job was started for a file, unless the job has ended by now.</summary>
     public Task NoteStartAsync(ObjectInfo file, CancellationToken cancellationToken) => NoteStartAsync(file, null, cancellationToken);
 

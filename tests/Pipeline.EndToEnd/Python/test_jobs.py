@@ -5,15 +5,18 @@ import os
 import random
 import subprocess
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 from conftest import Server
 
 from pipeline_client import App, FunctionError, JobError, PipelineError, PipelineWarning, Progress, RequestError, connect
+from pipeline_client._http import Connection, Response
 from pipeline_client._jobs import Jobs
 
 NOTEBOOK = """
@@ -164,6 +167,35 @@ def test_the_output_is_one_commit_after_a_retry_and_a_kill(server: Server, app: 
     with pytest.raises(RequestError, match="was temporary"):
         server.api.get(f"jobs/{query_id}/result")
     assert not list((server.root / "store" / "results" / query_id).rglob("*.parquet"))
+
+
+@pytest.mark.cluster
+def test_one_of_several_writes_creates_a_table(app: App, table: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    send, uploaded = Connection.send, threading.Barrier(3, timeout=300)
+
+    def complete_together(connection: Connection, method: str, path: str, *body: object, **query: object) -> Response:
+        if path.endswith("/complete"):
+            uploaded.wait()
+            send(connection, method, path, *body, **query)  # Its response is lost.
+        return send(connection, method, path, *body, **query)
+
+    monkeypatch.setattr(Connection, "send", complete_together)
+    with ThreadPoolExecutor(3) as threads:
+        writes = [threads.submit(app.write, [{"n": n}], table) for n in range(3)]
+
+    errors = [write.exception() for write in writes]
+    assert [error.status for error in errors if isinstance(error, RequestError)] == [409, 409]
+    assert app.sql(f"from {table}").n.tolist() == [errors.index(None)]
+
+
+@pytest.mark.long
+def test_requests_and_tasks_do_not_grow_with_the_groups(server: Server, app: App, table: str) -> None:
+    with mock.patch.object(Connection, "send_once", autospec=True, side_effect=Connection.send_once) as send:
+        result = app.map_groups("from range(5000) r(i)", "i", lambda rows: rows, table, frame="arrow", tasks=2)
+
+    polls = [call for call in send.call_args_list if "waitSeconds" in call.kwargs or call.args[2].endswith("/logs")]
+    assert send.call_count - len(polls) <= 7
+    assert server.api.get(f"jobs/{result.job_id}")["output"]["statistics"]["tasks"] == 2
 
 
 @pytest.mark.long

@@ -57,7 +57,8 @@ def upload(jobs: Jobs, rows: pa.Table, table: str, mode: Mode) -> int:
         for first in range(0, max(1, rows.num_rows), file_rows):
             path = f"datasets/{table}/files/{upload_id}-{first:012}.parquet"
             connection.complete(connection.send("PUT", path, _to_parquet(rows.slice(first, file_rows)), **options))
-        completed = connection.complete(connection.send("POST", f"datasets/{table}/complete", **options)).json()
+        response = connection.send("POST", f"datasets/{table}/complete", ifEmpty=int(mode == "fail"), **options)
+        completed = connection.complete(response).json()
     except BaseException:
         with contextlib.suppress(PipelineError):
             connection.send_once("DELETE", f"datasets/{table}/uploads/{upload_id}")
