@@ -5,7 +5,7 @@ import decimal
 import math
 import os
 import random
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pandas as pd
@@ -143,6 +143,19 @@ def test_a_result_is_converted_only_if_it_keeps_its_digits(type_: pa.DataType, e
         schema.conform(pa.table({"a": [*exact, None, rounded]}))
 
 
+@pytest.mark.parametrize("list_of", [pa.list_, pa.large_list, lambda type_: pa.list_(type_, 2)])
+def test_nested_floats_and_decimals_convert_as_python_prints_them(list_of: Any) -> None:
+    def nest(numbers: Sequence[object], type_: pa.DataType) -> pa.Table:
+        rows = [{"items": [number, None], "by_name": [("a", number)]} for number in numbers]
+        return pa.table({"a": pa.array([*rows, None], pa.struct({"items": list_of(type_), "by_name": pa.map_(pa.string(), type_)}))})
+
+    generator = random.Random(SEED)
+    numbers = [round(generator.uniform(-1e6, 1e6), generator.randrange(9)) for _ in range(500)]
+    floats, decimals = nest(numbers, pa.float64()), nest([decimal.Decimal(str(number)) for number in numbers], pa.decimal128(38, 18))
+    for given, expected in ((floats, decimals), (decimals, floats)):
+        assert ResultSchema(expected.schema, pa.schema([]), is_appended=True).conform(given) == expected
+
+
 @pytest.mark.long
 def test_an_index_that_may_be_data_is_kept_or_reported(app: App, table: str) -> None:
     sales = pd.DataFrame({"n": [5, 6]}, index=[2020, 2021])
@@ -153,6 +166,16 @@ def test_an_index_that_may_be_data_is_kept_or_reported(app: App, table: str) -> 
     assert len(reported) == 1
     app.write(sales.rename_axis("year"), table, mode="replace")
     assert app.sql(f"from {table} order by n").year.tolist() == [2020, 2021]
+
+
+@pytest.mark.long
+def test_a_lost_index_is_reported_when_the_log_is_full(app: App, table: str) -> None:
+    def report(_: object) -> pd.DataFrame:
+        print("line\n" * 100_001)
+        return pd.DataFrame({"n": [5]}, index=[2020])
+
+    with pytest.warns(PipelineWarning, match="rename_axis"):
+        app.map_batches("select 1", report, table)
 
 
 @pytest.mark.long

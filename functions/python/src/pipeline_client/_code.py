@@ -32,8 +32,11 @@ class PackedFunction:
             raise TypeError(f"The function uses an object that cannot be sent ({error}). Create that inside the function.") from None
         self.pickle = buffer.getvalue()
         self.sources = pickler.sources
-        self.modules = _find_local_modules(pickler.imports)
-        codes = [*pickler.codes, *(code for file in self.modules.values() for code in _codes_of_file(file))]
+        self.modules: dict[str, Path] = {}
+        codes = list(pickler.codes)
+        for path, file, compiled in _find_local_modules(pickler.imports):
+            self.modules[path] = file
+            codes.extend(compiled)
         self.variables = _find_variables(codes)
 
 
@@ -79,9 +82,8 @@ def _with_nested(code: CodeType) -> Iterator[CodeType]:
             yield from _with_nested(constant)
 
 
-def _find_local_modules(imports: set[str]) -> dict[str, Path]:
-    """Maps paths below the import root to files, for the modules that are not installed, and for those that they import."""
-    found: dict[str, Path] = {}
+def _find_local_modules(imports: set[str]) -> Iterator[tuple[str, Path, list[CodeType]]]:
+    """Yields the path below the import root, the file and the code of modules that are not installed, and of those that they import."""
     visited = {"", "__main__", __name__.partition(".")[0], *sys.stdlib_module_names}
     pending = list(imports)
     while pending:
@@ -91,9 +93,9 @@ def _find_local_modules(imports: set[str]) -> dict[str, Path]:
         visited.add(name)
         spec = getattr(sys.modules[name], "__spec__", None) if name in sys.modules else importlib.util.find_spec(name)
         for path, file in _files_of(spec) if spec else ():
-            found[path] = file
-            pending.extend(name for code in _codes_of_file(file) for name in _imports_of(code))
-    return found
+            codes = _codes_of_file(file)
+            pending.extend(name for code in codes for name in _imports_of(code))
+            yield path, file, codes
 
 
 def _codes_of_file(file: Path) -> list[CodeType]:

@@ -10,7 +10,7 @@ from typing import Any
 from ._errors import JobError, PipelineError, RequestError, warn
 from ._http import Connection
 from ._progress import Progress, StatusLine
-from ._protocol import PROGRESS_PREFIX, WARNING_PREFIX
+from ._protocol import PROGRESS_PREFIX
 
 Json = dict[str, Any]
 
@@ -80,7 +80,7 @@ class Jobs:
 
 
 class LogFollower:
-    """Reads a command job's log for the progress and the warnings of its workers, and prints what the function prints."""
+    """Reads a command job's log for the progress of its workers, and prints what the function prints."""
 
     def __init__(self, jobs: Jobs, stage: str, total: int, unit: str) -> None:
         self._jobs = jobs
@@ -89,7 +89,6 @@ class LogFollower:
         self._unit = unit
         self._done_by_task: dict[str, int] = {}
         self._seen: set[str] = set()
-        self.warnings: set[str] = set()
         self._started = time.monotonic()
         self._next_read = self._started + POLL_SECONDS
 
@@ -112,9 +111,6 @@ class LogFollower:
             text, is_progress, done = (entry.get("message") or "").partition(PROGRESS_PREFIX)
             if is_progress and done.isdigit():
                 self._done_by_task[entry["task"]] = int(done)
-            text, _, warning = text.partition(WARNING_PREFIX)
-            if warning:
-                self.warnings.add(warning)
             # The exception of a failed job has the end of standard error.
             if text and (entry.get("stream") == "stdout" or (entry.get("stream") and job["status"] != "Failed")):
                 self._jobs.echo(text, entry["stream"])

@@ -17,6 +17,7 @@ import pyarrow as pa
 from . import _protocol as protocol
 from ._code import PackedFunction
 from ._errors import FunctionError, JobError, warn
+from ._frames import INDEX_WARNING
 from ._jobs import Jobs, Json, LogFollower
 from ._protocol import Batches, Files, Groups, Work
 from ._snapshot import Contents, send_snapshot
@@ -81,7 +82,7 @@ class MapJob:
             "name": self._name,
             "command": [python, "-B", protocol.CODE_FOLDER, "{task}"],
             "output": {"files": f"{protocol.OUTPUT_FOLDER}/*.parquet", "dataset": into, "mode": mode, "sameColumns": True},
-            "requiredArtifacts": [protocol.DONE_FILE],
+            "requiredArtifacts": [f"{protocol.DONE_FILE}*"],
             **{name: value for name, value in options.items() if name not in ("mode", "schema", "tasks", "python")},
         }
         jobs.connection.send("POST", "jobs/plan", self._spec)
@@ -131,11 +132,12 @@ class MapJob:
         globs = [f"*{protocol.CODE_FOLDER}/**", *([f"*{protocol.INPUTS_FOLDER}/{{task}}"] if files else [])]
         job_id = self._jobs.submit({**self._spec, "each": each, "files": globs, "snapshot": send_snapshot(self._jobs, contents)})
         try:
-            output = self._jobs.wait(job_id, follower)
+            statistics = self._jobs.wait(job_id, follower)["statistics"]
         except JobError as error:
             raise self._explain(error) from None
-        warn(sorted(follower.warnings))
-        return MapResult(self._into, output["statistics"]["rowsWritten"], job_id)
+        if statistics["files"] > statistics["tasks"]:
+            warn([INDEX_WARNING])
+        return MapResult(self._into, statistics["rowsWritten"], job_id)
 
     def _explain(self, error: JobError) -> JobError:
         """A job's error has only the last lines of a traceback. The archive of the failed task has all of it."""

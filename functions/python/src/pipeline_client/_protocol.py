@@ -15,8 +15,9 @@ OUTPUT_FOLDER = "out"
 ERROR_FILE = "function-error.txt"
 # Without this, a library that exits with code 0 would end a task as a success.
 DONE_FILE = "function-finished"
+# A task's only other artifact, so the job's count of files shows it. The log could lose a warning.
+LOST_INDEX_FILE = f"{DONE_FILE}-without-index"
 PROGRESS_PREFIX = "pipeline progress: "
-WARNING_PREFIX = "pipeline warning: "
 
 
 @dataclass(frozen=True)

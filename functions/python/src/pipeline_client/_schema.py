@@ -53,12 +53,27 @@ class ResultSchema:
 
 
 def _cast(column: pa.ChunkedArray, type_: pa.DataType) -> pa.ChunkedArray:
-    # Directly, Arrow would miss the float that is nearest to a decimal, and give a float's decimal digits that it is not printed with.
-    types = (column.type, type_)
-    needs_strings = any(map(pa.types.is_decimal, types)) and any(map(pa.types.is_floating, types))
-    converted = (column.cast(pa.string()) if needs_strings else column).cast(type_)
+    converted = column.cast(_intermediate_type(column.type, type_)).cast(type_)
     _check_digits(column, converted)
     return converted
+
+
+def _intermediate_type(source: pa.DataType, target: pa.DataType) -> pa.DataType:
+    """Returns the target, but with strings between floats and decimals.
+
+    Directly, Arrow would miss the float that is nearest to a decimal, and give a float's decimal digits that it is not printed with.
+    """
+    if any(map(pa.types.is_decimal, (source, target))) and any(map(pa.types.is_floating, (source, target))):
+        return pa.string()
+    if not source.num_fields:
+        return target
+    pairs = zip(children(source), children(target), strict=True)
+    fields = [field.with_type(_intermediate_type(given.type, field.type)) for given, field in pairs]
+    if fields == children(target):
+        return target
+    if pa.types.is_map(target):
+        return pa.map_(*children(fields[0].type))
+    return pa.struct(fields) if pa.types.is_struct(target) else pa.list_(fields[0])
 
 
 def _check_digits(before: pa.ChunkedArray, after: pa.ChunkedArray) -> None:

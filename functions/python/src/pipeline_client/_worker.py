@@ -12,9 +12,9 @@ from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 from typing import Any
 
-from ._frames import INDEX_WARNING, loses_index, to_arrow
+from ._frames import loses_index, to_arrow
 from ._inputs import open_reader
-from ._protocol import DONE_FILE, ERROR_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROGRESS_PREFIX, WARNING_PREFIX, WORK_FILE, Work
+from ._protocol import DONE_FILE, ERROR_FILE, LOST_INDEX_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROGRESS_PREFIX, WORK_FILE, Work
 from ._results import ResultWriter
 
 
@@ -57,7 +57,7 @@ def _run(work: Work, task: int, folder: Path) -> None:
         progress.add(rows.num_rows)
     writer.close()
     if has_lost_index:
-        print(f"{WARNING_PREFIX}{INDEX_WARNING}")
+        (folder / LOST_INDEX_FILE).touch()
     progress.report()
 
 
