@@ -109,7 +109,7 @@ internal sealed partial class ScoreReview(TrainingJob job, FoldTrainer trainer, 
         if (distinct > 0.9 * samples.Count) return false;
         if (isNamed) return distinct >= (GroupName().IsMatch(feature.Column) ? MinSubjects : MinIds);
         if (feature.Categories is not null && distinct >= MinUnnamedIds) return true;
-        return distinct >= MinIds && !CycleName().IsMatch(feature.Column)
+        return distinct >= MinSubjects && !CycleName().IsMatch(feature.Column)
             && FeatureGroup.AllOf(job.Spec.Data).Where(IsTime).Any(time => IsPanel(group, distinct, time));
     }
 
@@ -118,7 +118,7 @@ internal sealed partial class ScoreReview(TrainingJob job, FoldTrainer trainer, 
         && 2.0 * samples.Count >= (double)ids * ValuesOf(time).Distinct().Count()
         && ValuesOf(id).Zip(ValuesOf(time)).Distinct().Count() == samples.Count;
 
-    [GeneratedRegex(@"\(|minute|hour|day|week|year|^(?:hr|age|time|period)$", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"\(|minute|hour|day|week|month|year|^(?:hr|dow|mnth|age|time|period)$", RegexOptions.IgnoreCase)]
     private static partial Regex CycleName();
 
     [GeneratedRegex(@"^epoch\(|^(?:year|week|day|date|time|timestamp|period)$", RegexOptions.IgnoreCase)]

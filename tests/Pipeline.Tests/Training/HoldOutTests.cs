@@ -60,6 +60,8 @@ public sealed class HoldOutTests(TeamApp app) : IClassFixture<TeamApp>
     [Theory]
     [InlineData("chick", 40, true)]
     [LongData("subject", 9, true)]
+    [LongData("industry", 11, true)]
+    [LongData("month", 12, false)]
     [LongData("hour", 24, false)]
     public async Task RepeatedMeasurements_OfNumberedSubjects_AreWarnedOf(string column, int values, bool isId)
     {
