@@ -279,8 +279,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
 
     private async Task<IActionResult> CompleteIfEmptyAsync(string name, string? upload, bool replace, CancellationToken ct)
     {
-        if (upload is null)
-            throw new SpecException("", "'ifEmpty' needs 'upload'. Send the files with an id.", ProblemTypes.InvalidRequest);
+        if (upload is null || replace)
+            throw new SpecException("", "'ifEmpty' needs 'upload', and cannot be combined with 'replace'.", ProblemTypes.InvalidRequest);
         // An import job makes its own commit.
         if (await receipts.FindFirstWaitingAsync(name, ct) is { } file)
             throw new ConflictException($"'{file}' waits to be imported into the dataset. Choose another name, or append to it.");

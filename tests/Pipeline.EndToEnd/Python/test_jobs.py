@@ -1,5 +1,6 @@
 """What travels with a function, and what happens when it, its task or the app fails."""
 
+import contextlib
 import hashlib
 import os
 import random
@@ -176,7 +177,6 @@ def test_one_of_several_writes_creates_a_table(app: App, table: str, monkeypatch
     def complete_together(connection: Connection, method: str, path: str, *body: object, **query: object) -> Response:
         if path.endswith("/complete"):
             uploaded.wait()
-            send(connection, method, path, *body, **query)  # Its response is lost.
         return send(connection, method, path, *body, **query)
 
     monkeypatch.setattr(Connection, "send", complete_together)
@@ -186,6 +186,24 @@ def test_one_of_several_writes_creates_a_table(app: App, table: str, monkeypatch
     errors = [write.exception() for write in writes]
     assert [error.status for error in errors if isinstance(error, RequestError)] == [409, 409]
     assert app.sql(f"from {table}").n.tolist() == [errors.index(None)]
+
+
+@pytest.mark.parametrize("partitioning", ["", "partitioned by (k)"])
+def test_a_lost_response_hides_no_rejection(app: App, table: str, partitioning: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    send = Connection.send
+
+    def send_twice(connection: Connection, method: str, path: str, *body: object, **query: object) -> Response:
+        with contextlib.suppress(RequestError):
+            send(connection, method, path, *body, **query)
+        return send(connection, method, path, *body, **query)
+
+    app.sql(f"create table {table} (k integer, n bigint) {partitioning}")
+    monkeypatch.setattr(Connection, "send", send_twice)
+
+    assert app.write([{"k": 1, "n": 7}], table) == 1
+    with pytest.raises(PipelineError, match="response was lost"):
+        app.write([{"k": 1, "n": [8]}], table, mode="append")
+    assert app.sql(f"from {table}").n.tolist() == [7]
 
 
 @pytest.mark.long

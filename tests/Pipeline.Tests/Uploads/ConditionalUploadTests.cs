@@ -35,9 +35,11 @@ public sealed class ConditionalUploadTests(TeamApp app) : IClassFixture<TeamApp>
         Assert.Empty(await dataset.LeftoversAsync());
     }
 
-    [Fact]
-    public async Task Complete_WithoutAnId_IsRejected() => Assert.Contains(
-        "needs", await app.SendAsync("operator", "POST datasets/plain/complete?ifEmpty=1", BadRequest), StringComparison.Ordinal);
+    [Theory]
+    [InlineData("")]
+    [InlineData($"&upload={Id}&replace=1")]
+    public async Task Complete_WithoutAnIdOrWithReplace_IsRejected(string query) => Assert.Contains(
+        "needs", await app.SendAsync("operator", $"POST datasets/plain/complete?ifEmpty=1{query}", BadRequest), StringComparison.Ordinal);
 
     [Fact]
     public async Task Complete_WhileAFileWaitsForAnImport_IsAConflict()

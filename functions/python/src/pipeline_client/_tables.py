@@ -8,6 +8,7 @@ from typing import Literal, get_args
 import pyarrow as pa
 
 from ._errors import PipelineError, RequestError, warn
+from ._http import Connection
 from ._jobs import Jobs
 from ._results import ROW_GROUP_ROWS, open_parquet
 from ._types import decode, encode, sql_type
@@ -15,6 +16,7 @@ from ._types import decode, encode, sql_type
 Mode = Literal["fail", "append", "replace"]
 
 FILE_BYTES = 64 << 20
+MAX_LISTED_FILES = 100_000
 
 
 def run_query(jobs: Jobs, query: str, parameters: Mapping[str, object] | None) -> pa.Table:
@@ -63,9 +65,18 @@ def upload(jobs: Jobs, rows: pa.Table, table: str, mode: Mode) -> int:
         with contextlib.suppress(PipelineError):
             connection.send_once("DELETE", f"datasets/{table}/uploads/{upload_id}")
         raise
-    if mode != "replace":
-        warn((completed.get("upload") or {}).get("warnings"))
+    if not completed.get("upload"):
+        _check_committed(connection, table, upload_id)
+    elif mode != "replace":
+        warn(completed["upload"].get("warnings"))
     return int(rows.num_rows)
+
+
+def _check_committed(connection: Connection, table: str, upload_id: str) -> None:
+    """After a lost response, the retry finds no files to add, whether they were committed or rejected."""
+    files = connection.get(f"datasets/{table}/files", top=MAX_LISTED_FILES)
+    if not any(upload_id in part["path"] for file in files for part in (file, *(file.get("sources") or ()))):
+        raise PipelineError(f"A response was lost, and the rows were not found in {table!r}. Check the table, and then write them again.")
 
 
 def _to_parquet(rows: pa.Table) -> bytes:
