@@ -62,6 +62,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task TrainingAndScoring_OnTwoWorkers_GiveTheSameWeightsAndPredictions()
     {
         var cluster = await fixture.GetAsync();

@@ -31,6 +31,7 @@ public sealed class ShuffleCrashTests(ITestOutputHelper output) : IDisposable
     [SkippableTheory]
     [InlineData(false)]
     [LongData(true)]
+    [Trait("Tier", "Long")]
     public async Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndLeaveNothingElse(bool overBlobs)
     {
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));

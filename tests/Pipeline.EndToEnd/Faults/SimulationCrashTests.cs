@@ -20,6 +20,7 @@ public sealed class SimulationCrashTests(ITestOutputHelper output) : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-simulation-");
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Job_HostKilledAgainAndAgain_FinalFieldIsTheSameFile()
     {
         var random = new Random(Seeds.Next(output));

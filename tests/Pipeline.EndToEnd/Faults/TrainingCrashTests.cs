@@ -18,6 +18,7 @@ public sealed class TrainingCrashTests(ITestOutputHelper output) : IDisposable
         new[] { "PrepareSamples", "TrainRound", "TestEpoch", "PublishModel" }, new[] { "TrainRound", "CloseEpoch", "TrainRound" })]
     [LongData(1, """, "workers": 2, "strategy": { "type": "local-sgd", "steps": 2 }, "exchange": { "encoding": "top-k", "share": 0.1 } """,
         new[] { "TrainRound", "CloseRound", "TrainRound", "CloseEpoch" }, new[] { "CloseRound", "TestEpoch" })]
+    [Trait("Tier", "Long")]
     public async Task Train_HostKilledInEveryPhase_EndsWithTheUndisturbedWeights(int place, string strategy, string[] usual, string[] more)
     {
         var random = new Random(Seeds.Next(output, place));

@@ -90,6 +90,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Train_OnPngImages_TellsDarkFromLight()
     {
         await azure.EnsureStartedAsync();

@@ -9,7 +9,7 @@ namespace Pipeline.Tests.Infra;
 internal static partial class AppCode
 {
     private static readonly Lazy<IReadOnlyList<MethodDefinition>> s_methods = new(() =>
-        [.. Modules(typeof(PipelineApp).Assembly).Distinct().SelectMany(module => ModuleDefinition.ReadModule(module.Location).GetTypes())
+        [.. Modules(typeof(PipelineApp).Assembly).SelectMany(module => ModuleDefinition.ReadModule(module.Location).GetTypes())
             .SelectMany(type => type.Methods).Where(method => method.HasBody)]);
 
     /// <summary>The names of settings among the texts in the code. One that is put together, such as <c>PipelineHub</c> with a number, is
@@ -42,7 +42,8 @@ internal static partial class AppCode
 
     private static string? ContainerOf(Instruction call)
     {
-        if (call.Operand is not MethodReference { Parameters.Count: > 0 } called || call.OpCode.FlowControl != FlowControl.Call)
+        if (call.Operand is not MethodReference { Parameters.Count: > 0 } called || call.OpCode.FlowControl != FlowControl.Call
+            || !called.Parameters.Any(parameter => parameter.ParameterType.MetadataType == MetadataType.String))
         {
             return null;
         }
@@ -53,9 +54,18 @@ internal static partial class AppCode
     }
 
     // The app's assembly and all of ours that it depends on.
-    private static IEnumerable<Assembly> Modules(Assembly assembly) => assembly.GetReferencedAssemblies()
-        .Where(name => name.Name!.StartsWith("Pipeline.", StringComparison.Ordinal) && name.Name != "Pipeline.Client")
-        .Select(Assembly.Load).SelectMany(Modules).Append(assembly);
+    private static List<Assembly> Modules(Assembly app)
+    {
+        List<Assembly> found = [app];
+        for (var i = 0; i < found.Count; i++)
+        {
+            var own = found[i].GetReferencedAssemblies()
+                .Where(name => name.Name!.StartsWith("Pipeline.", StringComparison.Ordinal) && name.Name != "Pipeline.Client");
+            found.AddRange([.. own.Select(Assembly.Load).Except(found)]);
+        }
+
+        return found;
+    }
 
     // Goes back over what makes the later arguments, to what makes the one that is looked for; null where that is no text.
     private static string? Argument(Instruction call, int laterArguments)

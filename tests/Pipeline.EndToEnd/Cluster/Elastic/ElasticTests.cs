@@ -13,6 +13,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
     private const int FlightsTasks = 24;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Flights_In24Tasks_GetsAllInstances()
     {
         await using var app = await StartAsync();

@@ -7,7 +7,7 @@ namespace Pipeline.Tests.Streams.Cost;
 /// Views over views and joins between them, with and without a key, equal DuckDB's answer after a steady flow, kills and added fields.
 /// Nothing is flushed, so time alone must bring the last rows.
 /// </summary>
-[Trait("Tier", "Full")]
+[Trait("Tier", "Long")]
 public sealed class LayeredViewPropertyTests(ITestOutputHelper history)
 {
     // Each has the columns k and v, and one row for each k.

@@ -83,6 +83,7 @@ public sealed class SteadyFlowTests : IAsyncLifetime
     [Theory]
     [InlineData(null)]
     [LongData("k")]
+    [Trait("Tier", "Long")]
     public async Task View_AfterAWeek_RetainsNoMoreThanAfterTwoDays(string? key)
     {
         var stepsADay = TestTier.Count(24, 240);
