@@ -89,9 +89,12 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
         await _app.RunAsync("create table wide (id int)");
         await _app.RunAsync("create view plain as from names");
         await _app.RunAsync("create materialized view total as select count(*) n from names");
+        await _app.RunAsync("PUT datasets/inbox/files/first.csv a,b\n1,x\n");
+        // These come first: each further run of a CREATE adds a table, and a list describes only so many at once.
+        foreach (var budget in s_ofAllTables) await MeasureAsync(budget with { Requests = int.MaxValue });
         var small = new List<int>();
         foreach (var budget in s_ofOneTable) small.Add((await MeasureAsync(budget)).Count);
-        foreach (var budget in s_ofAllTables) await MeasureAsync(budget with { Requests = int.MaxValue });
+        foreach (var budget in s_ofAllTables) await _app.RunAsync(budget.Line);
         var dropInSmall = await DropAsync();
 
         await AddTablesAsync();
