@@ -40,8 +40,7 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));
         var kills = Kills.Of(AllKills);
         // More tasks than one orchestration looks after, but in one case only: it does not matter to them where their data is.
-        var readsAll = TestTier.IsLong && !overBlobs;
-        _byShop = readsAll ? ByShop : ByShopOfSomeFiles;
+        _byShop = overBlobs ? ByShopOfSomeFiles : ByShop;
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(8));
         var (root, scratch) = (_folder.CreateSubdirectory("root").FullName, _folder.CreateSubdirectory("scratch").FullName);
         await using var store = await HostStore.OpenAsync(overBlobs, root);
@@ -70,8 +69,7 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
                 Assert.Equal(_sales.Answer(_byShop), await http.RowsAsync($"job-by-shop-{i}", limit.Token));
 
                 // A task that a kill kept from telling what it had done is found done, and counts like any other.
-                var rowsRead = (await http.EndAsync($"job-by-shop-{i}", limit.Token)).Output!.Statistics["rowsRead"];
-                Assert.Equal(readsAll ? SalesSpecs.Rows : SalesSpecs.Rows * 3 / 10, rowsRead);
+                Assert.Equal(overBlobs ? SalesSpecs.Rows * 3 / 10 : SalesSpecs.Rows, (await http.EndAsync($"job-by-shop-{i}", limit.Token)).Output!.Statistics["rowsRead"]);
                 Assert.Equal(_sales.Answer(Dearest), await http.RowsAsync($"job-dearest-{i}", limit.Token));
                 Assert.Equal(_sales.Answer($"select count(*) as n from ({Copied})"), [Figure((await http.EndAsync($"job-copied-{i}", limit.Token)).Output!.Rows)]);
             }

@@ -15,8 +15,7 @@ public sealed class PlanSnapshotTests
     {
         var plans = (await File.ReadAllTextAsync(s_path)).ReplaceLineEndings("\n").TrimEnd().Split("\n\n");
         var isUpdate = Environment.GetEnvironmentVariable("UPDATE_PLANS") == "1";
-        var stride = TestTier.IsQuick ? 13 : TestTier.Count(gate: 3, inLongRun: 1);
-        for (var i = 0; i < plans.Length; i += isUpdate ? 1 : stride)
+        for (var i = 0; i < plans.Length; i += TestTier.IsQuick && !isUpdate ? 13 : 1)
         {
             var plan = await PlanSnapshot.PrintAsync(plans[i].Split('\n')[0]);
             if (isUpdate) plans[i] = plan;
