@@ -14,7 +14,8 @@ public interface IObjectStore
     /// <returns>What is known of the object, or null when there is none.</returns>
     Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct);
 
-    /// <summary>Lists the objects whose path starts with a prefix, in ordinal order of their paths.</summary>
+    /// <summary>Lists the objects whose path starts with a prefix, each once and in no particular order.</summary>
+    /// <remarks>Stores sort differently: with a hierarchical namespace, <c>en/a</c> comes before <c>en-GB/a</c>.</remarks>
     /// <param name="container">The container; one that does not exist is empty.</param>
     /// <param name="prefix">What the paths start with, not necessarily a whole folder; empty for everything.</param>
     /// <param name="ct">Stops the listing.</param>

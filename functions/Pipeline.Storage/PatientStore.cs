@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 
 namespace Pipeline.Storage;
 
@@ -20,7 +22,9 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObj
     /// <inheritdoc/>
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
     {
-        var (last, outage) = ("", new Outage(time));
+        var outage = new Outage(time);
+        // Hashes of the paths, because a listing may have millions. Only a job's listing is ever repeated.
+        var returned = DataFlow.Current?.JobId is null ? null : new HashSet<UInt128>();
         while (true)
         {
             await using var objects = inner.ListAsync(container, prefix, ct).GetAsyncEnumerator(ct);
@@ -31,14 +35,12 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObj
                     if (!await objects.MoveNextAsync())
                         yield break;
                 }
-                catch (StorageException e) when (outage.MayWait(e))
+                catch (StorageException e) when (returned is not null && outage.MayWait(e))
                 {
-                    break; // A new listing goes on behind what this one has given.
+                    break; // A new listing skips what this one has returned.
                 }
-                if (string.CompareOrdinal(objects.Current.Path, last) <= 0)
-                    continue;
-                last = objects.Current.Path;
-                yield return objects.Current;
+                if (returned is null || returned.Add(HashOf(objects.Current.Path)))
+                    yield return objects.Current;
             }
             await outage.WaitAsync(ct);
         }
@@ -69,6 +71,8 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObj
 
     Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
         TryAsync(() => ObjectCopies.TryCopyAsync(inner, container, source, target, ct), null, ct);
+
+    private static UInt128 HashOf(string path) => BitConverter.ToUInt128(SHA256.HashData(MemoryMarshal.AsBytes(path.AsSpan())));
 
     private Task<T> TryAsync<T>(Func<Task<T>> act, Stream? content, CancellationToken ct) =>
         DataFlow.Current?.JobId is null || content is { CanSeek: false } ? act() : WaitAsync(act, content, ct);

@@ -122,7 +122,7 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
     {
         ObjectName.CheckSegment(stream);
         var files = new List<ObjectInfo>();
-        await foreach (var file in store.ListAsync(Container, FolderOf(stream), cancellationToken))
+        await foreach (var file in store.ListSortedAsync(Container, FolderOf(stream), cancellationToken))
             files.Add(file);
         return files;
     }

@@ -30,7 +30,7 @@ public sealed class TrainingHistory(IObjectStore store)
         var epochs = new List<EpochReport>();
         if (await LastRun.FindAsync(store, job.Id, cancellationToken) is { } run)
         {
-            await foreach (var blob in store.ListAsync(JobFiles.Container, new JobRun(job.Id, run).Epochs, cancellationToken))
+            await foreach (var blob in store.ListSortedAsync(JobFiles.Container, new JobRun(job.Id, run).Epochs, cancellationToken))
             {
                 // It may have gone meanwhile, with all that the run kept.
                 if (blob.Path.EndsWith(".json", StringComparison.Ordinal) && await ReadAsync<EpochReport>(JobFiles.Container, blob.Path, cancellationToken) is { } report)

@@ -36,7 +36,7 @@ public sealed class FileParts(IObjectStore store)
     private async Task<List<ObjectInfo>> ListAsync(string dataset, string sha256, CancellationToken cancellationToken)
     {
         var (parts, end) = (new List<ObjectInfo>(), 0L);
-        await foreach (var part in store.ListAsync(DatasetFolders.Container, Folder(dataset, sha256), cancellationToken))
+        await foreach (var part in store.ListSortedAsync(DatasetFolders.Container, Folder(dataset, sha256), cancellationToken))
         {
             var offset = long.Parse(part.Path[(part.Path.LastIndexOf('/') + 1)..], CultureInfo.InvariantCulture);
             if (offset < end) continue; // Clients with different part sizes overlap.

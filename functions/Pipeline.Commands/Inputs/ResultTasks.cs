@@ -14,7 +14,7 @@ internal sealed class ResultTasks(IObjectStore store)
     {
         var result = await DistributedResult.FindAsync(store, job, ct)
             ?? throw new SpecException(Pointer, $"There is no completed batch job '{job}' with 'distribute'. Run it first.");
-        var files = await store.ListAsync(JobFiles.Results, result.Folder, ct)
+        var files = await store.ListSortedAsync(JobFiles.Results, result.Folder, ct)
             .IntersectBy(result.Files.ToAsyncEnumerable(), file => file.Path).ToListAsync(ct);
         if (files.Count < result.Files.Count)
             throw new SpecException(Pointer, $"The result of job '{job}' has been deleted. Run it again.");

@@ -54,7 +54,7 @@ internal sealed record TaskResult(int Task, string Key, ProgramExit Exit, int At
     /// <summary>Reads the results in a folder, one for each task, in their order.</summary>
     public static async Task<List<TaskResult>> ReadAllAsync(IObjectStore store, string folder, CancellationToken ct)
     {
-        var blobs = await store.ListAsync(JobFiles.Container, folder, ct).ToListAsync(ct);
+        var blobs = await store.ListSortedAsync(JobFiles.Container, folder, ct).ToListAsync(ct);
         var lists = new List<TaskResult>?[blobs.Count];
         await Parallel.ForAsync(0, blobs.Count, CommandFiles.Concurrently(ct),
             async (i, token) => lists[i] = await store.FindAsync<List<TaskResult>>(blobs[i].Path, token));

@@ -61,7 +61,7 @@ public sealed class RelayFunctions(JobService jobs, IObjectStore store)
 
         var batches = new List<OutputBatch>();
         var bytes = 0L;
-        await foreach (var blob in store.ListAsync(JobFiles.Container, folder, cancellationToken).Take(MaxBatches))
+        await foreach (var blob in store.ListSortedAsync(JobFiles.Container, folder, cancellationToken).Take(MaxBatches))
         {
             if (await store.FindAsync<OutputBatch>(blob.Path, cancellationToken) is { } batch)
                 batches.Add(batch);

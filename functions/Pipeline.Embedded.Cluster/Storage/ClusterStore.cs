@@ -15,7 +15,7 @@ internal sealed class ClusterStore(BlobServiceClient blobs, string hubName)
     public BlobContainerClient Container { get; } = blobs.GetBlobContainerClient($"{hubName.ToLowerInvariant()}-cluster");
 
     public IAsyncEnumerable<ObjectInfo> ListAsync(string prefix, CancellationToken cancellationToken) =>
-        _store.ListAsync(Container.Name, prefix, cancellationToken);
+        _store.ListSortedAsync(Container.Name, prefix, cancellationToken);
 
     /// <summary>Reads a document; null if there is none.</summary>
     /// <exception cref="StorageException">It is corrupt.</exception>

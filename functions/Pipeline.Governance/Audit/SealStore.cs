@@ -63,7 +63,7 @@ internal sealed class SealStore(IObjectStore store, LegacyLog legacy)
     private async Task<long> FindLastByIndexAsync(CancellationToken ct)
     {
         var blocks = new Stack<long>([0]);
-        await foreach (var mark in store.ListAsync(AuditLog.Container, Index, ct))
+        await foreach (var mark in store.ListSortedAsync(AuditLog.Container, Index, ct))
         {
             if (int.TryParse(mark.Path.AsSpan(Index.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var block))
                 blocks.Push(block);

@@ -34,7 +34,7 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
     public async Task<List<DataUse?>> ListUsesAsync(string container, string name, CancellationToken ct)
     {
         var uses = new List<DataUse?>();
-        var documents = store.ListAsync(container, $"{name}/", ct).Where(file => ModuleOf(file) is not null);
+        var documents = store.ListSortedAsync(container, $"{name}/", ct).Where(file => ModuleOf(file) is not null);
         // The shorter path has the lower version number.
         await foreach (var file in documents.OrderBy(file => file.Path.Length)) uses.Add(await UseOfAsync(file, ct));
         return uses;

@@ -52,7 +52,7 @@ internal sealed class QueryHistory(IObjectStore store, QueryBuffer buffer, Resid
         var userHash = user is null ? null : QuerySegment.HashOf(user);
         // One more than the page shows whether there is another.
         var found = new SortedList<string, QueryRecord>(StringComparer.Ordinal);
-        await foreach (var segment in QuerySegment.ListAsync(store, ct))
+        await foreach (var segment in QuerySegment.ListNewestAsync(store, ct))
         {
             if (segment.At < expiry || (found.Count > top && IsOlder(segment.NewestId, found.Keys[top]))) break;
             if (!IsOlder(segment.OldestId, after) || (userHash is not null && segment.UserHash != userHash)) continue;

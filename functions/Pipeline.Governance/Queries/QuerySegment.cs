@@ -33,6 +33,10 @@ internal sealed partial record QuerySegment(string NewestId, string OldestId, st
     public static string HashOf(string user) => Fingerprint.Of([user])[..8];
 
     /// <summary>All segments, newest first.</summary>
+    public static IAsyncEnumerable<QuerySegment> ListNewestAsync(IObjectStore store, CancellationToken ct) =>
+        store.ListNumberedAsync(Container, "", TimeDigits, ct).Select(file => Parse(file.Path)).OfType<QuerySegment>();
+
+    /// <summary>All segments, in any order.</summary>
     public static IAsyncEnumerable<QuerySegment> ListAsync(IObjectStore store, CancellationToken ct) =>
         store.ListAsync(Container, "", ct).Select(file => Parse(file.Path)).OfType<QuerySegment>();
 

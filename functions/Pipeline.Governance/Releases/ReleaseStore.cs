@@ -14,7 +14,7 @@ internal sealed class ReleaseStore(IObjectStore store)
     /// <summary>All releases, by name.</summary>
     public async IAsyncEnumerable<Release> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var file in store.ListAsync(Release.Container, "", cancellationToken))
+        await foreach (var file in store.ListSortedAsync(Release.Container, "", cancellationToken))
         {
             if (file.Path.Split('/') is [var name, _] && file.Path == Release.PathOf(name) && await FindAsync(name, cancellationToken) is { } release)
                 yield return release;

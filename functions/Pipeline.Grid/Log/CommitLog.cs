@@ -67,12 +67,13 @@ internal sealed class CommitLog(IObjectStore store, string shard)
         var body = LogJson.Write(snapshot);
         byte[] bytes = [.. SHA256.HashData(body), .. body];
         var written = await store.WriteAsync(GridFiles.Container, SnapshotPath(number), Streams(bytes), WriteCondition.None, cancellationToken);
-        var snapshots = await store.ListAsync(GridFiles.Container, $"{shard}/snapshots/", cancellationToken).ToListAsync(cancellationToken);
+        var snapshots = await store.ListSortedAsync(GridFiles.Container, $"{shard}/snapshots/", cancellationToken)
+            .ToListAsync(cancellationToken);
         // By the store's own clock, whichever processes wrote them.
         if (snapshots.SkipLast(KeptSnapshots - 1).LastOrDefault(s => written.LastModified - s.LastModified > SweptAfter) is not { } covering)
             return;
         var oldest = NumberOf(covering.Path);
-        await foreach (var commit in store.ListAsync(GridFiles.Container, $"{shard}/log/", cancellationToken))
+        await foreach (var commit in store.ListSortedAsync(GridFiles.Container, $"{shard}/log/", cancellationToken))
         {
             if (NumberOf(commit.Path) > oldest)
                 break;
@@ -83,7 +84,8 @@ internal sealed class CommitLog(IObjectStore store, string shard)
     }
 
     private async Task<IReadOnlyList<long>> SnapshotsAsync(CancellationToken cancellationToken) =>
-        await store.ListAsync(GridFiles.Container, $"{shard}/snapshots/", cancellationToken).Select(found => NumberOf(found.Path)).ToListAsync(cancellationToken);
+        await store.ListSortedAsync(GridFiles.Container, $"{shard}/snapshots/", cancellationToken)
+            .Select(found => NumberOf(found.Path)).ToListAsync(cancellationToken);
 
     private static MemoryStream Streams(ReadOnlyMemory<byte> bytes) => new(bytes.ToArray(), writable: false);
 

@@ -123,7 +123,7 @@ public sealed class ResultUploads(IObjectStore store, IGridScheduler scheduler, 
     {
         var session = $"{Folder(assignment)}{sha256}/";
         var (parts, offset) = (new List<ObjectInfo>(), 0L);
-        await foreach (var part in store.ListAsync(GridFiles.Container, session, cancellationToken))
+        await foreach (var part in store.ListSortedAsync(GridFiles.Container, session, cancellationToken))
         {
             if (!long.TryParse(part.Path.AsSpan(session.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var at) || at != offset)
                 break;

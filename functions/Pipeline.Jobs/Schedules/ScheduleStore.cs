@@ -16,7 +16,8 @@ public sealed class ScheduleStore(IObjectStore store)
 
     /// <summary>The names of all schedules, in order.</summary>
     internal IAsyncEnumerable<string> NamesAsync(CancellationToken cancellationToken) =>
-        store.ListAsync(Container, "", cancellationToken).Where(file => !file.Path.Contains('/', StringComparison.Ordinal)).Select(file => file.Path[..^Extension.Length]);
+        store.ListSortedAsync(Container, "", cancellationToken).Where(file => !file.Path.Contains('/', StringComparison.Ordinal))
+            .Select(file => file.Path[..^Extension.Length]);
 
     /// <summary>A schedule and its version; null where there is none.</summary>
     internal async Task<(StoredSchedule Schedule, string ETag)?> FindAsync(string name, CancellationToken cancellationToken) =>

@@ -45,7 +45,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
     private async Task<List<Subscription>> ListUnparsedAsync(CancellationToken cancellationToken)
     {
         var all = new List<Subscription>();
-        await foreach (var blob in store.ListAsync(JobFiles.Container, Folder, cancellationToken))
+        await foreach (var blob in store.ListSortedAsync(JobFiles.Container, Folder, cancellationToken))
         {
             if (!blob.Path.EndsWith(Extension, StringComparison.Ordinal))
                 continue;

@@ -34,7 +34,7 @@ internal sealed class JobLogStore(IObjectStore store, TimeProvider time)
     /// <summary>The entries of the newest segments, until there are more than <paramref name="count"/> distinct ones.</summary>
     public async Task<List<JobLogEntry>> ReadAsync(string jobId, int count, CancellationToken cancellationToken)
     {
-        var paths = await store.ListAsync(JobFiles.Container, JobFiles.Log(jobId), cancellationToken)
+        var paths = await store.ListSortedAsync(JobFiles.Container, JobFiles.Log(jobId), cancellationToken)
             .Select(blob => blob.Path).Reverse().ToListAsync(cancellationToken);
         var (entries, ids) = (new List<JobLogEntry>(), new HashSet<string>(StringComparer.Ordinal));
         foreach (var chunk in paths.Chunk(ParallelReads).TakeWhile(_ => ids.Count <= count))

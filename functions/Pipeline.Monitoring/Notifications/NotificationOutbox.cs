@@ -33,7 +33,7 @@ internal sealed partial class NotificationOutbox(
     /// <summary>Sends each notification, and then deletes it.</summary>
     public async Task DrainAsync(Func<Notification, Task> send, CancellationToken ct)
     {
-        foreach (var file in await store.ListAsync(MonitoringServices.Container, Folder, ct).ToListAsync(ct))
+        foreach (var file in await store.ListSortedAsync(MonitoringServices.Container, Folder, ct).ToListAsync(ct))
         {
             if (await store.ReadOrDefaultAsync<Notification>(file.Path, ct) is { } notification)
                 await send(notification);

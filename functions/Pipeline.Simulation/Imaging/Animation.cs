@@ -18,7 +18,7 @@ internal static class Animation
     public static async Task<Stream> WriteAsync(IObjectStore store, string folder, CancellationToken cancellationToken)
     {
         var paths = new List<string>();
-        await foreach (var blob in store.ListAsync(JobFiles.Results, folder, cancellationToken))
+        await foreach (var blob in store.ListSortedAsync(JobFiles.Results, folder, cancellationToken))
             paths.Add(blob.Path);
         var file = new FileStream(Path.GetTempFileName(), FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose | FileOptions.Asynchronous);
         var writer = new Writer(file, paths.Count);

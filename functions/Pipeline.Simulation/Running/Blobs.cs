@@ -18,7 +18,7 @@ internal static class Blobs
         this IObjectStore store, string folder, string? before, CancellationToken cancellationToken, string? keep = null)
     {
         var blobs = store.ListAsync(JobFiles.Container, folder, cancellationToken)
-            .TakeWhile(blob => before is null || string.CompareOrdinal(blob.Path, before) < 0)
+            .Where(blob => before is null || string.CompareOrdinal(blob.Path, before) < 0)
             .Where(blob => keep is null || !blob.Path.StartsWith(keep, StringComparison.Ordinal));
         return store.DeleteAllAsync(blobs, cancellationToken);
     }

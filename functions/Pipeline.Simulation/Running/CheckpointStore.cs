@@ -17,7 +17,8 @@ internal sealed class CheckpointStore(IObjectStore store)
     {
         var parts = new List<Snapshot>();
         var wanted = 1;
-        await foreach (var blob in store.ListAsync(JobFiles.Container, SimulationFiles.Checkpoint(job, run, superstep), cancellationToken))
+        var folder = SimulationFiles.Checkpoint(job, run, superstep);
+        await foreach (var blob in store.ListSortedAsync(JobFiles.Container, folder, cancellationToken))
         {
             wanted = int.Parse(blob.Path.AsSpan(blob.Path.LastIndexOf('-') + 1), System.Globalization.CultureInfo.InvariantCulture);
             parts.Add(await store.TryReadAsync(blob.Path, cancellationToken) is { } bytes && SnapshotFormat.Read(bytes) is { } part

@@ -18,7 +18,7 @@ internal sealed class FigureReader(IObjectStore store)
         if (await LastRun.FindAsync(store, job, cancellationToken) is not { } run)
             return new SimulationFigures(job, [], [], 0);
         var (names, points) = ((IReadOnlyList<string>)[], new List<SimulationPoint>());
-        await foreach (var blob in store.ListAsync(JobFiles.Container, SimulationFiles.Figures(job, run), cancellationToken))
+        await foreach (var blob in store.ListSortedAsync(JobFiles.Container, SimulationFiles.Figures(job, run), cancellationToken))
         {
             var superstep = long.Parse(Path.GetFileNameWithoutExtension(blob.Path), NumberStyles.None, CultureInfo.InvariantCulture);
             if (superstep <= after)

@@ -137,7 +137,7 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
     {
         var (job, run) = (task.JobId, task.Run);
         var rows = new List<FigureRow>();
-        await foreach (var blob in store.ListAsync(JobFiles.Container, SimulationFiles.Figures(job, run), cancellationToken))
+        await foreach (var blob in store.ListSortedAsync(JobFiles.Container, SimulationFiles.Figures(job, run), cancellationToken))
             rows.Add(JsonSerializer.Deserialize<FigureRow>((await store.TryReadAsync(blob.Path, cancellationToken))!, StoredJson.Options)!);
         using var file = await FigureFile.WriteAsync(rows, cancellationToken);
         var written = await store.WriteAsync(JobFiles.Results, SimulationFiles.Diagnostics(job, run), file, WriteCondition.None, cancellationToken);

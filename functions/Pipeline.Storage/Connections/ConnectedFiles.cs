@@ -21,7 +21,7 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, FileForma
         var files = new List<ObjectInfo>();
         var manifests = new List<ObjectInfo>();
         var tables = new Dictionary<string, TableMarker>();
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, prefix, ct))
+        await foreach (var file in store.ListSortedAsync(DatasetFolders.Container, prefix, ct))
         {
             if (TableMarker.Of(file.Path) is var (table, marker) && table != prefix) tables.TryAdd(table, marker);
             if (CommitManifests.Is(file.Path)) manifests.Add(file);

@@ -37,7 +37,7 @@ public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null
             var files = new List<ObjectInfo>();
             var strangers = new List<string>();
             var manifests = new List<ObjectInfo>();
-            await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
+            await foreach (var file in store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct))
             {
                 if (CommitManifests.Is(file.Path)) manifests.Add(file);
                 if (!DatasetFolders.IsDataFile(file.Path)) strangers.Add(file.Path);

@@ -66,7 +66,7 @@ internal static partial class DatasetUploads
     public static async Task<IReadOnlyList<ObjectInfo>> FindAsync(IObjectStore store, string dataset, DeltaSnapshot? table, CancellationToken ct)
     {
         // What other programs leave in the folders of their tables is nobody's upload.
-        var files = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).ToListAsync(ct);
+        var files = await store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct).ToListAsync(ct);
         var isOurs = table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) ?? files.Exists(f => DatasetPseudonyms.IsSetting(f.Path));
         return NotInLog(dataset, table, files, isOurs);
     }

@@ -41,7 +41,7 @@ internal static class DeltaLogListing
     private static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(IObjectStore store, string prefix, CancellationToken ct)
     {
         var files = new List<(DeltaLogFile, ObjectInfo)>();
-        await foreach (var info in store.ListAsync(DatasetFolders.Container, prefix, ct))
+        await foreach (var info in store.ListSortedAsync(DatasetFolders.Container, prefix, ct))
         {
             if (DeltaPath.Parse(info.Path) is { } file)
                 files.Add((file, info));

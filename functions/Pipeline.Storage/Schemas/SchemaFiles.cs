@@ -39,7 +39,7 @@ internal sealed class SchemaFiles(IObjectStore store)
     public async Task<List<StoredSchema>> ListAsync(CancellationToken ct)
     {
         List<StoredSchema> schemas = [new(SchemaNames.Public)];
-        var files = await store.ListAsync(DatasetFolders.Container, Prefix, ct).ToListAsync(ct);
+        var files = await store.ListSortedAsync(DatasetFolders.Container, Prefix, ct).ToListAsync(ct);
         foreach (var schema in await Concurrent.SelectAsync(files, file => FindAsync(file.Path[Prefix.Length..], ct), ct))
         {
             if (schema is null) continue;

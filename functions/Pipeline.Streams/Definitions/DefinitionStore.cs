@@ -19,7 +19,7 @@ internal sealed class DefinitionStore(IObjectStore store)
     public async Task<IReadOnlyList<(string Name, string ETag)>> ListAsync(CancellationToken cancellationToken)
     {
         var names = new List<(string, string)>();
-        await foreach (var file in store.ListAsync(Container, "", cancellationToken))
+        await foreach (var file in store.ListSortedAsync(Container, "", cancellationToken))
         {
             if (NameOf(file.Path) is { } name)
                 names.Add((name, file.ETag));

@@ -83,7 +83,7 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
 
     /// <summary>The files that attempts at a commit have written with <see cref="HandOverAsync"/>.</summary>
     public async Task<List<string>> HandedOverAsync(StreamPlace place, long commit, CancellationToken cancellationToken) =>
-        await store.ListAsync(Container, HandoverPrefix(place, commit), cancellationToken).Select(file => file.Path)
+        await store.ListSortedAsync(Container, HandoverPrefix(place, commit), cancellationToken).Select(file => file.Path)
             .ToListAsync(cancellationToken);
 
     /// <summary>Moves bytes that a state holds itself into one file.</summary>
@@ -189,7 +189,7 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
     public async Task<IReadOnlyList<StreamPlace>> PlacesAsync(string stream, int generation, CancellationToken cancellationToken)
     {
         var places = new List<StreamPlace>();
-        await foreach (var file in store.ListAsync(Container, $"{stream}/{generation}/", cancellationToken))
+        await foreach (var file in store.ListSortedAsync(Container, $"{stream}/{generation}/", cancellationToken))
         {
             var segments = file.Path.Split('/');
             if (segments.Length != 4 || segments[3] != StateFile)

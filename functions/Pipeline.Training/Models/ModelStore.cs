@@ -196,7 +196,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     private async Task<SortedDictionary<string, SortedDictionary<int, List<string>>>> FindAsync(string prefix, CancellationToken cancellationToken)
     {
         var models = new SortedDictionary<string, SortedDictionary<int, List<string>>>(StringComparer.Ordinal);
-        await foreach (var blob in store.ListAsync(ModelFiles.Container, prefix, cancellationToken))
+        await foreach (var blob in store.ListSortedAsync(ModelFiles.Container, prefix, cancellationToken))
         {
             var parts = blob.Path.Split('/');
             if (parts.Length != 3 || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var version))

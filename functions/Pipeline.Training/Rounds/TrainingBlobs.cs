@@ -42,7 +42,7 @@ public sealed class TrainingBlobs(IObjectStore store)
     internal async Task<IReadOnlyList<int>> RoundsAsync(string folder, CancellationToken cancellationToken)
     {
         var rounds = new List<int>();
-        await foreach (var blob in store.ListAsync(JobFiles.Container, folder, cancellationToken))
+        await foreach (var blob in store.ListSortedAsync(JobFiles.Container, folder, cancellationToken))
         {
             if (int.TryParse(Path.GetFileNameWithoutExtension(blob.Path), NumberStyles.None, CultureInfo.InvariantCulture, out var round))
                 rounds.Add(round);

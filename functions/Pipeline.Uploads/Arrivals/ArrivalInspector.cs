@@ -35,15 +35,26 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
         var stored = await UnloadedList.ReadAsync(Store, dataset, ct);
         var table = await catalog.Log.FindLastAsync(dataset, ct);
         if (table is { IsDeleted: true }) return null;
-        var objects = Store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct);
         return new ArrivalFolder
         {
             Now = catalog.Time.GetUtcNow(),
             Stored = stored,
             Table = table,
-            Objects = await objects.ToDictionaryAsync(file => file.Path, StringComparer.Ordinal, ct),
+            Objects = await ListAsync(dataset, table, ct),
             Cutoff = await new ArrivalState(Store).CutoffAsync(catalog.Time, ct),
         };
+    }
+
+    // A file that is gone may take its rows with it, so only a look-up decides that.
+    private async Task<Dictionary<string, ObjectInfo>> ListAsync(string dataset, DeltaSnapshot? table, CancellationToken ct)
+    {
+        var objects = await Store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct)
+            .ToDictionaryAsync(file => file.Path, StringComparer.Ordinal, ct);
+        if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return objects;
+        var unlisted = table.Files.Keys.Select(key => DeltaPath.ToObject(dataset, key.Path)).Where(path => !objects.ContainsKey(path));
+        var found = await Concurrent.SelectAsync(unlisted.ToList(), path => Store.FindAsync(DatasetFolders.Container, path, ct), ct);
+        foreach (var file in found.OfType<ObjectInfo>()) objects[file.Path] = file;
+        return objects;
     }
 
     private static void FindParquet(ArrivalFolder folder)

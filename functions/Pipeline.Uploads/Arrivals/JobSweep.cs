@@ -16,7 +16,7 @@ internal sealed partial class JobSweep(
 
     private async Task<long> SweepInboxAsync(DurableTaskClient client, DateTimeOffset cutoff, CancellationToken ct)
     {
-        var specs = await store.ListAsync(JobFiles.Container, InboxFunctions.Folder, ct).ToListAsync(ct);
+        var specs = await store.ListSortedAsync(JobFiles.Container, InboxFunctions.Folder, ct).ToListAsync(ct);
         if (specs.Count == 0) return 0;
         var index = await ReceiptIndex.ReadAsync(new ArrivalState(store), "inbox", ct);
         foreach (var spec in specs.Where(spec => IsRecent(spec) && !index.Contains(spec)).OrderBy(spec => spec.LastModified))

@@ -198,7 +198,7 @@ public sealed class ImportReceipts(IObjectStore store)
     private async IAsyncEnumerable<(string File, WaitingFile Note)> WaitingAsync(string dataset, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var prefix = $"{dataset}/{Waiting}";
-        await foreach (var found in store.ListAsync(DatasetFolders.Container, prefix, cancellationToken))
+        await foreach (var found in store.ListSortedAsync(DatasetFolders.Container, prefix, cancellationToken))
         {
             var file = $"{dataset}/{found.Path[prefix.Length..^".json".Length]}";
             if (await FindNoteAsync<WaitingFile>(Waiting, file, cancellationToken) is { } note) yield return (file, note);

@@ -13,6 +13,8 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
     /// <summary>The container of alerts.</summary>
     public const string Container = "stream-alerts";
 
+    private const int TimeDigits = 19;
+
     /// <summary>How long an alert is kept.</summary>
     public static readonly TimeSpan Kept = TimeSpan.FromDays(30);
 
@@ -36,7 +38,7 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
     {
         ObjectName.CheckSegment(stream);
         var alerts = new List<StreamAlert>();
-        await foreach (var file in store.ListAsync(Container, $"{stream}/", ct))
+        await foreach (var file in store.ListNumberedAsync(Container, $"{stream}/", TimeDigits, ct))
         {
             // Within a commit the last row is the latest.
             alerts.AddRange((await ReadAsync(file.Path, ct)).AsEnumerable().Reverse());
@@ -61,7 +63,7 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
     internal async Task RemoveAsync(StreamOrigin origin, int sink, long? from, CancellationToken ct)
     {
         string? rows = null;
-        await foreach (var file in store.ListAsync(Container, $"{origin.Stream}/", ct))
+        await foreach (var file in store.ListSortedAsync(Container, $"{origin.Stream}/", ct))
         {
             if (Parse(file.Path) is not var (at, generation, place, of) || generation >= origin.Generation || place != origin.Place || of != sink)
                 continue;
