@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using Pipeline.Storage;
 
 namespace Pipeline.Simulation;
@@ -48,6 +47,6 @@ public sealed class ProgramInputs(IObjectStore store, IReadOnlyDictionary<string
             throw new StorageException($"'{path}' is being written. Try again when it is complete.");
         }
         _opened[path] = info.ETag;
-        return path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) ? new GZipStream(stream, CompressionMode.Decompress) : stream;
+        return path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) ? Decompression.Gzip(stream) : stream;
     }
 }

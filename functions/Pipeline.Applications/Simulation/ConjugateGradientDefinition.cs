@@ -66,9 +66,17 @@ internal sealed class ConjugateGradientDefinition : ProgramDefinition
             if (stream is not null)
             {
                 using var reader = new StreamReader(stream, Encoding.UTF8);
-                return Parse(parameters, name, reader, read);
+                var parsed = Parse(parameters, name, reader, read);
+                // A compressed file's checksum follows its last element.
+                if (parsed is not null)
+                    await stream.CopyToAsync(Stream.Null, cancellationToken);
+                return parsed;
             }
             parameters.Fault(name, $"There is no file '{path}' in the datasets container.");
+        }
+        catch (InvalidDataException)
+        {
+            parameters.Fault(name, $"'{path}' is corrupt or truncated. Upload it again.");
         }
         catch (StorageException e) when (e is not { IsUnavailable: true, MayHeal: true })
         {

@@ -91,7 +91,7 @@ internal sealed class InstanceTable
         try
         {
             var blob = await _largeMessages.GetBlobClient(Uri.UnescapeDataString(name)).DownloadStreamingAsync(cancellationToken: ct);
-            using var text = new StreamReader(new GZipStream(blob.Value.Content, CompressionMode.Decompress));
+            using var text = new StreamReader(Decompression.Gzip(blob.Value.Content));
             return await text.ReadToEndAsync(ct);
         }
         catch (RequestFailedException e) when (e.Status == 404)

@@ -1,5 +1,3 @@
-using Pipeline.Storage;
-
 namespace Pipeline.Jobs;
 
 /// <summary>Reads chunks of bytes, which are made only as they are needed, as one stream.</summary>

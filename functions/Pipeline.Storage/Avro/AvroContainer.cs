@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Compression;
 using System.Text;
 using ICSharpCode.SharpZipLib;
 using ICSharpCode.SharpZipLib.BZip2;
@@ -87,7 +86,7 @@ internal sealed class AvroContainer
     private ReadOnlyMemory<byte> Decompress(byte[] block) => _codec switch
     {
         "null" => block,
-        "deflate" => ReadAll(new DeflateStream(new MemoryStream(block), CompressionMode.Decompress)),
+        "deflate" => ReadAll(Decompression.Deflate(new MemoryStream(block))),
         "zstandard" => ReadAll(new DecompressionStream(new MemoryStream(block))),
         "bzip2" => ReadAll(new BZip2InputStream(new MemoryStream(block))),
         "snappy" => DecompressSnappy(block),

@@ -158,6 +158,7 @@ internal sealed class RowFileSampler(
         await RowFiles.DownloadAsync(store, file.Path, file.ETag, isCut ? maxBytes : file.Length, local, ct);
         if (!isCut) return (local, false);
         var bytes = await PortableFile.ReadAllBytesAsync(local, ct);
+        if (Packed.HasMagic(bytes)) return await DownloadAsync(file, file.Length, folder, ct);
         await File.WriteAllBytesAsync(local, bytes.AsMemory(0, EndOfLastRow(bytes)), ct);
         return (local, true);
     }

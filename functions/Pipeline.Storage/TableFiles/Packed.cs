@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using ICSharpCode.SharpZipLib.Checksum;
 using ZstdSharp;
 
 namespace Pipeline.Storage;
@@ -6,7 +7,18 @@ namespace Pipeline.Storage;
 /// <summary>Unpacks files that are compressed by gzip, zstd or zip.</summary>
 internal static class Packed
 {
+    private const string Corrupt = "It is corrupt or truncated.";
+
     private static readonly string[] s_extensions = [".gz", ".zst", ".zip"];
+
+    private static ReadOnlySpan<byte> GzipMagic => [0x1F, 0x8B];
+
+    private static ReadOnlySpan<byte> ZstdMagic => [0x28, 0xB5, 0x2F, 0xFD];
+
+    private static ReadOnlySpan<byte> ZipMagic => [0x50, 0x4B, 0x03, 0x04];
+
+    /// <summary>Whether a file that starts so is decompressed whatever its name.</summary>
+    public static bool HasMagic(ReadOnlySpan<byte> start) => start.StartsWith(GzipMagic) || start.StartsWith(ZstdMagic);
 
     /// <summary>Whether a file is compressed, by its name.</summary>
     /// <param name="path">The name.</param>
@@ -27,19 +39,20 @@ internal static class Packed
     {
         await using var content = PortableFile.OpenRead(file);
         var magic = new byte[4];
-        _ = await content.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, ct);
+        var length = await content.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, ct);
         content.Position = 0;
         var isNamed = Is(path, out var name);
-        if (magic is [0x1F, 0x8B, ..]) return await WriteAsync(new GZipStream(content, CompressionMode.Decompress), name);
-        if (magic is [0x28, 0xB5, 0x2F, 0xFD]) return await WriteAsync(new DecompressionStream(content), name);
-        if (!isNamed || magic is not [0x50, 0x4B, 0x03, 0x04]) return (file, name);
+        if (isNamed && EndsWithinMagic(magic.AsSpan(0, length))) throw new InvalidDataException(Corrupt);
+        if (magic.StartsWith(GzipMagic)) return await WriteAsync(Decompression.Gzip(content), name);
+        if (magic.StartsWith(ZstdMagic)) return await WriteAsync(new DecompressionStream(content), name);
+        if (!isNamed || !magic.StartsWith(ZipMagic)) return (file, name);
         using var archive = new ZipArchive(content, ZipArchiveMode.Read);
         // What macOS adds to archives is nobody's data.
         var entries = archive.Entries.Where(e => e.Length > 0 && !e.FullName.StartsWith("__MACOSX", StringComparison.Ordinal) && !e.Name.StartsWith('.')).ToList();
         var tables = entries.Where(e => TableFile.Is(e.Name) || e.Name.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)).ToList();
         return tables switch
         {
-            [var only] => await WriteAsync(await only.OpenAsync(ct), only.Name),
+            [var only] => await WriteAsync(await only.OpenAsync(ct), only.Name, only.Crc32),
             [] => throw new FormatException(entries.Count == 0 ? "It is empty."
                 : $"It contains no table, only {string.Join(", ", entries.Take(3).Select(e => e.FullName))}."),
             _ => throw new FormatException("It contains several tables: "
@@ -47,7 +60,7 @@ internal static class Packed
                 + "Extract it and upload each one, or the folder if they belong together."),
         };
 
-        async Task<(string, string)> WriteAsync(Stream unpacked, string inner)
+        async Task<(string, string)> WriteAsync(Stream unpacked, string inner, uint? checksum = null)
         {
             await using (unpacked)
             {
@@ -57,13 +70,26 @@ internal static class Packed
                 {
                     await unpacked.CopyToAsync(output, ct);
                 }
-                catch (Exception e) when (e is ZstdException or EndOfStreamException)
+                catch (Exception e) when (e is ZstdException or EndOfStreamException or InvalidDataException)
                 {
-                    throw new InvalidDataException("It is corrupt or truncated.", e);
+                    throw new InvalidDataException(Corrupt, e);
                 }
 
+                // ZipArchive does not check its entries.
+                if (checksum is not null && checksum != await ChecksumAsync(output, ct)) throw new InvalidDataException(Corrupt);
                 return (target, inner);
             }
         }
+    }
+
+    private static bool EndsWithinMagic(ReadOnlySpan<byte> start) =>
+        start.Length is > 0 and < 4 && (GzipMagic.StartsWith(start) || ZstdMagic.StartsWith(start) || ZipMagic.StartsWith(start));
+
+    private static async Task<long> ChecksumAsync(FileStream file, CancellationToken ct)
+    {
+        var (checksum, buffer) = (new Crc32(), new byte[1 << 16]);
+        file.Position = 0;
+        while (await file.ReadAsync(buffer, ct) is > 0 and var read) checksum.Update(new ArraySegment<byte>(buffer, 0, read));
+        return checksum.Value;
     }
 }

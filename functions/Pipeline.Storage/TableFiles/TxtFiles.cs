@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Storage;
@@ -23,7 +22,7 @@ internal static partial class TxtFiles
             var start = new byte[SampleBytes];
             var length = await store.ReadRangeAsync(DatasetFolders.Container, path, 0, start, null, ct);
             Stream bytes = new MemoryStream(start, 0, length);
-            using var reader = new StreamReader(start is [0x1F, 0x8B, ..] ? new GZipStream(bytes, CompressionMode.Decompress) : bytes);
+            using var reader = new StreamReader(start is [0x1F, 0x8B, ..] ? Decompression.GzipSample(bytes) : bytes);
             var characters = new char[SampleBytes];
             var text = new string(characters, 0, await reader.ReadBlockAsync(characters, ct));
             var isCut = length == SampleBytes || text.Length == SampleBytes;

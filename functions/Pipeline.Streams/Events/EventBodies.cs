@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 
@@ -19,6 +18,7 @@ internal static class EventBodies
     public static IReadOnlyList<ReadOnlyMemory<byte>>? Records(ReadOnlyMemory<byte> body, StreamFormat format)
     {
         var text = Unpack(body) ?? body;
+        if (IsGzip(text.Span)) return null;
         try
         {
             var records = format.IsCsv ? CsvRecords(text, format.Header) : JsonRecords(text, encodings: 0);
@@ -50,14 +50,17 @@ internal static class EventBodies
         ReadOnlyMemory<byte> body, StreamFormat format) =>
         (Records(body, format) ?? (format.Rows is null ? [] : [body])).Select(part => (part, format.Rows?.Of(part) ?? [(part, null)]));
 
+    /// <summary>Whether bytes start as gzip does. If they cannot be decompressed, they are no text either.</summary>
+    public static bool IsGzip(ReadOnlySpan<byte> bytes) => bytes is [0x1F, 0x8B, ..];
+
     /// <summary>The text of a body that is compressed or UTF-16; null where it is none of these.</summary>
     public static byte[]? Unpack(ReadOnlyMemory<byte> body) => body.Span switch
     {
-        [0x1F, 0x8B, ..] => Inflate(body, stream => new GZipStream(stream, CompressionMode.Decompress)),
+        var bytes when IsGzip(bytes) => Inflate(body, Decompression.Gzip),
         [0xFF, 0xFE, ..] => Encoding.Convert(Encoding.Unicode, Encoding.UTF8, body[2..].ToArray()),
         [0xFE, 0xFF, ..] => Encoding.Convert(Encoding.BigEndianUnicode, Encoding.UTF8, body[2..].ToArray()),
         var bytes when System.Text.Unicode.Utf8.IsValid(bytes) => null,
-        _ => Inflate(body, stream => new ZLibStream(stream, CompressionMode.Decompress)) ?? Inflate(body, stream => new DeflateStream(stream, CompressionMode.Decompress)),
+        _ => Inflate(body, Decompression.Zlib) ?? Inflate(body, Decompression.Deflate),
     };
 
     private static byte[]? Inflate(ReadOnlyMemory<byte> body, Func<Stream, Stream> open)

@@ -55,6 +55,7 @@ internal sealed class EventPseudonyms
     {
         var unpacked = EventBodies.Unpack(body);
         var text = unpacked ?? body;
+        if (EventBodies.IsGzip(text.Span)) return s_unreadable;
         if (text.Span.StartsWith(Encoding.UTF8.Preamble)) text = text[Encoding.UTF8.Preamble.Length..];
         var output = new ArrayBufferWriter<byte>(text.Length + 64);
         try

@@ -19,6 +19,8 @@ internal static class ForeignFormats
         [0xC3, 0x01, ..] => $"the event is in Avro's single-object encoding. {SendRecords}",
         [(byte)'P', (byte)'A', (byte)'R', (byte)'1', .., (byte)'P', (byte)'A', (byte)'R', (byte)'1'] =>
             "the event is a Parquet file. Send its rows with 'pipeline send', or upload it to a dataset",
+        var body when EventBodies.IsGzip(body) && EventBodies.Unpack(refused.Body) is null =>
+            "the event is compressed with gzip, but is truncated, corrupt, empty or too large",
         [0x28, 0xB5, 0x2F, 0xFD, ..] => "the event is compressed with Zstandard. Use gzip, or let the Kafka producer compress its batches",
         [0x03, 0x00 or 0x05, ..] and { Length: > 18 } body when !Utf8.IsValid(body) =>
             $"the event appears to be in the wire format of AWS Glue Schema Registry. {SendRecords}",

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Compression;
 
 namespace Pipeline.Training;
 
@@ -43,7 +42,7 @@ internal static class Png16
         var (width, height) = (BinaryPrimitives.ReadInt32BigEndian(png[16..]), BinaryPrimitives.ReadInt32BigEndian(png[20..]));
         var colours = (png[25] & 2) == 0 ? 1 : 3;
         var step = 2 * (colours + ((png[25] & 4) == 0 ? 0 : 1));
-        using var data = new ZLibStream(Compressed(png), CompressionMode.Decompress);
+        using var data = Decompression.Zlib(Compressed(png));
         var largest = 0;
         foreach (var pass in png[28] == 0 ? [(0, 0, 1, 1)] : s_adam7)
         {

@@ -27,7 +27,7 @@ public sealed partial class RecursionTests
         "Literals.OfBinary", "Literals.OfText", "NetCdfFormat.AxisAttributes", "Predictor.Dispose", "PseudonymKeys.LoadAsync",
         "SqlParameters.Constant", "StreamQuery.Describe", "StreamQuery.ToWindow", "StreamRuntime.FlushAsync", "StreamTask.Apply",
         "StreamWindow", "TableFile.Is", "UserFunction.Show", "WindowCall.IsMadeOf", "WindowSql", "WorkFiles.FetchAsync",
-        "Imports.EnsureSpecAsync",
+        "Imports.EnsureSpecAsync", "RowFileSampler.DownloadAsync",
 
         // They call their base class, or one target of another kind.
         "ExportHandler", "InsertTarget.PlanChangeAsync", "SinkTarget",

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Text;
 
 namespace Pipeline.Grid.Applications.Alignment;
@@ -81,7 +80,7 @@ internal static class FastaParser
         byte[]? text;
         try
         {
-            text = Unpacking.Read(packed.ToArray(), stream => new GZipStream(stream, CompressionMode.Decompress), MaxBytes);
+            text = Unpacking.Read(packed.ToArray(), Decompression.Gzip, MaxBytes);
         }
         catch (InvalidDataException e)
         {

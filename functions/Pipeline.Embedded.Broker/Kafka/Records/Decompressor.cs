@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.IO.Compression;
 using K4os.Compression.LZ4.Streams;
 using Pipeline.Embedded.EventHubs.Kafka.Protocol;
 using Snappier;
@@ -29,7 +28,7 @@ internal static class Decompressor
             return compression switch
             {
                 Compression.None => records,
-                Compression.Gzip => Read(new GZipStream(Stream(records), CompressionMode.Decompress)),
+                Compression.Gzip => Read(Decompression.Gzip(Stream(records))),
                 Compression.Snappy => UnpackSnappy(records.Span),
                 Compression.Lz4 => Read(LZ4Stream.Decode(Stream(records))),
                 Compression.Zstandard => Read(UnpackZstandard(records)),

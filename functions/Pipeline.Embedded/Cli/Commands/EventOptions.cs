@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Azure.Messaging.EventHubs;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Sending;
+using Pipeline.Storage;
 using Pipeline.Streams;
 
 namespace Pipeline.Embedded.Cli.Commands;
@@ -137,10 +139,34 @@ internal sealed class EventOptions(string file)
                 : throw new CliException(CliFault.Usage("--query reads files, not standard input."));
         }
         var files = Files(path!, Path.GetFullPath(path!, context.Environment.WorkingFolder));
-        return query is not null || Path.GetExtension(files[0]).Equals(".parquet", StringComparison.OrdinalIgnoreCase)
-            ? EventQuery.ReadAsync(files, path!, query, fields, context.Interrupted)
-            : EventLines.ReadAsync(Open(files[0], path!), path!, Path.GetExtension(path!).Equals(".csv", StringComparison.OrdinalIgnoreCase), fields, context.Interrupted);
+        if (query is not null || HasExtension(files[0], ".parquet"))
+            return EventQuery.ReadAsync(files, path!, query, fields, context.Interrupted);
+        return Packed.Is(files[0], out _)
+            ? ReadCompressedAsync(files[0], path!, fields, context.Interrupted)
+            : EventLines.ReadAsync(Open(files[0], path!), path!, HasExtension(path!, ".csv"), fields, context.Interrupted);
     }
+
+    // It is decompressed first, so that nothing of a truncated file is sent.
+    private static async IAsyncEnumerable<EventToSend> ReadCompressedAsync(
+        string path, string shown, EventFields fields, [EnumeratorCancellation] CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
+        string text, name;
+        try
+        {
+            (text, name) = await Packed.OpenAsync(path, path, folder, ct);
+        }
+        catch (Exception e) when (e is FormatException or InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(CliFault.InvalidInput($"Cannot read {shown}: {e.Message}"), e);
+        }
+
+        if (HasExtension(name, ".parquet"))
+            throw new CliException(CliFault.InvalidInput($"{shown} contains a Parquet file. Extract it, and send that."));
+        await foreach (var one in EventLines.ReadAsync(Open(text, shown), shown, HasExtension(name, ".csv"), fields, ct)) yield return one;
+    }
+
+    private static bool HasExtension(string path, string extension) => path.EndsWith(extension, StringComparison.OrdinalIgnoreCase);
 
     private IAsyncEnumerable<EventToSend> Generated(CliContext context, ParseResult parsed, string what)
     {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 
@@ -60,7 +59,7 @@ internal static class RecordReader
         var reader = await OpenAsync(stream, cancellationToken);
         while (true)
         {
-            var read = await reader.ReadAsync(cancellationToken);
+            var read = await ReadNextAsync(reader, name, cancellationToken);
             var buffer = read.Buffer;
             while (buffer.PositionOf((byte)'\n') is { } end)
             {
@@ -80,6 +79,18 @@ internal static class RecordReader
         }
     }
 
+    private static async ValueTask<ReadResult> ReadNextAsync(PipeReader reader, string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await reader.ReadAsync(cancellationToken);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new InvalidDataException($"'{name}' is corrupt or truncated. Upload it again.", e);
+        }
+    }
+
     private static async Task<PipeReader> OpenAsync(Stream stream, CancellationToken cancellationToken)
     {
         var options = new StreamPipeReaderOptions(bufferSize: 1 << 18);
@@ -87,7 +98,7 @@ internal static class RecordReader
         var start = (await reader.ReadAtLeastAsync(2, cancellationToken)).Buffer;
         var packed = start.Length >= 2 && start.Slice(0, 2).ToArray() is [0x1F, 0x8B];
         reader.AdvanceTo(start.Start);
-        return packed ? PipeReader.Create(new GZipStream(reader.AsStream(), CompressionMode.Decompress), options) : reader;
+        return packed ? PipeReader.Create(Decompression.Gzip(reader.AsStream()), options) : reader;
     }
 
     private static InvalidDataException TooLong(string name) => new($"A record of '{name}' exceeds the work unit limit of {ByteSize.Format(MaxBytes)}.");

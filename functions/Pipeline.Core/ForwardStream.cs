@@ -1,4 +1,4 @@
-namespace Pipeline.Storage;
+namespace Pipeline;
 
 /// <summary>A stream that is read once, from start to end.</summary>
 internal abstract class ForwardStream : Stream
