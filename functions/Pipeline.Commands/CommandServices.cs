@@ -14,7 +14,6 @@ internal static class CommandServices
         .AddSingleton<InPlaceAccess>()
         .AddSingleton<SnapshotStore>()
         .AddSingleton<SnapshotRetention>()
-        .AddSingleton<IExpiringFiles>(provider => provider.GetRequiredService<SnapshotRetention>())
         .AddSingleton<IJobRemains, CommandRemains>()
         .AddSingleton<CommandPlanner>()
         .AddSingleton<CommandPreparer>()

@@ -65,5 +65,6 @@ public static class PipelineApp
         services.AddApiDocs(PipelineModules.Assemblies);
         services.AddUsers();
         services.AddSingleton<Timers.MinuteTasks>();
+        services.AddSingleton<Timers.Maintenance>();
     }
 }

@@ -40,8 +40,10 @@ public sealed partial class HistoryPurge(IConfiguration configuration, JobFileRe
             await client.PurgeInstanceAsync(id, cancellationToken);
         if (old.Count > 0)
             LogPurged(old.Count, before);
-        await files.SweepAsync(client, cancellationToken);
     }
+
+    /// <summary>Deletes the files of old jobs, as a daily maintenance duty.</summary>
+    internal Task ExpireFilesAsync(DurableTaskClient client, CancellationToken ct) => files.SweepAsync(client, ct);
 
     [LoggerMessage(1, LogLevel.Information, "Purged {Count} orchestrations that ended before {Before:u} from the task hub")]
     private partial void LogPurged(int count, DateTimeOffset before);

@@ -12,23 +12,10 @@ public sealed partial class JobFileRetention(IObjectStore store, IConfiguration 
     /// <summary>The setting that says how long the files of a job are kept after its end; without it they stay.</summary>
     public const string Setting = "PipelineResultRetention";
 
-    // To look at all jobs takes a listing of the whole container.
-    private const int HourOfAll = 4;
-
-    /// <summary>The query history, which is swept at the same time; null for none.</summary>
-    internal IQueryHistory? Queries { get; set; }
-
-    /// <summary>The snapshots of command jobs, likewise.</summary>
-    internal IExpiringFiles? Snapshots { get; set; }
-
-    /// <summary>Looks at all jobs, once a day.</summary>
+    /// <summary>Checks all jobs, which takes a listing of their whole container.</summary>
     public async Task SweepAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
-        if (Queries is not null && time.GetUtcNow().Hour == HourOfAll)
-            await Queries.SweepAsync(cancellationToken);
-        if (Snapshots is not null && time.GetUtcNow().Hour == HourOfAll)
-            await Snapshots.SweepAsync(client, cancellationToken);
-        if (RetentionSetting.Read(configuration, Setting) is not { } retention || time.GetUtcNow().Hour != HourOfAll)
+        if (RetentionSetting.Read(configuration, Setting) is not { } retention)
             return;
         var before = time.GetUtcNow() - retention;
         var removed = 0;

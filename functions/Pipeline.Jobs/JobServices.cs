@@ -41,13 +41,7 @@ public static class JobServices
         .AddSingleton<TableScheduleWriter>()
         .AddSingleton<FreshnessMonitor>()
         .AddSingleton<JobResultReader>()
-        .AddSingleton(provider =>
-        {
-            var retention = ActivatorUtilities.CreateInstance<JobFileRetention>(provider);
-            retention.Queries = provider.GetService<IQueryHistory>();
-            retention.Snapshots = provider.GetService<IExpiringFiles>();
-            return retention;
-        })
+        .AddSingleton<JobFileRetention>()
         .AddTransient<InboxFunctions>();
 
     /// <summary>Adds the job kind whose steps are jobs of the other kinds.</summary>

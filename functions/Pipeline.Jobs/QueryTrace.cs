@@ -9,9 +9,6 @@ internal interface IQueryHistory
 {
     /// <summary>Runs a query's request with a <see cref="QueryTrace"/>, and records it without waiting for storage.</summary>
     Task<T> RecordAsync<T>(Func<Task<T>> request);
-
-    /// <summary>Deletes the expired records.</summary>
-    Task SweepAsync(CancellationToken ct);
 }
 
 /// <summary>What becomes known of a query while its request runs.</summary>

@@ -6,7 +6,7 @@ using Pipeline.Storage;
 namespace Pipeline.Commands;
 
 /// <summary>Deletes the snapshots that nobody has sent for a week and that nothing will run, and then unused chunks.</summary>
-internal sealed class SnapshotRetention(IObjectStore governed, InPlaceAccess inPlace, TimeProvider time) : IExpiringFiles
+internal sealed class SnapshotRetention(IObjectStore governed, InPlaceAccess inPlace, TimeProvider time)
 {
     public static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 

@@ -7,7 +7,10 @@ namespace Pipeline.Timers;
 /// <summary>One timer for all that is due every minute: Azure bills each timer's firing as a second of an instance of its own.</summary>
 public sealed class MinuteFunctions(IServiceProvider services)
 {
-    /// <summary>Starts scheduled jobs, refreshes subscribed views, finds missed blobs, seals the audit log and samples metrics.</summary>
+    /// <summary>
+    /// Starts scheduled jobs, refreshes subscribed views, finds missed blobs, seals the audit log, samples metrics and runs overdue
+    /// maintenance.
+    /// </summary>
     [Function("MinuteTick")]
     public Task RunAsync(
         [TimerTrigger("0 * * * * *", UseMonitor = false)] TimerInfo timer, [DurableClient] DurableTaskClient client,

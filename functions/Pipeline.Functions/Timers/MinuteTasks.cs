@@ -29,6 +29,7 @@ internal sealed partial class MinuteTasks(
             Start<ViewSubscriptions>("RefreshSubscribedViews", views => views.RunAsync(timer, client, ct), ct),
             Start<ArrivalSweep>(ArrivalSweep.Name, sweep => sweep.RunAsync(client, ct), ct),
             Start(AuditLog.SealTask, () => services.GetRequiredService<AuditLog>().SealAsync(ct), ct),
+            Start(nameof(Maintenance), () => services.GetRequiredService<Maintenance>().RunAsync(client, ct), ct),
             Start<MetricsFunctions>("SampleMetrics", metrics => metrics.SampleAsync(timer, client, ct), ct));
         await all.WaitAsync(s_maxWait, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -11,11 +11,12 @@ namespace Pipeline.Uploads;
 /// <summary>Starts compactions.</summary>
 public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, DatasetCatalog datasets, DatasetListing listing, DatasetRetention retention, CompactionOptions options, TimeProvider time, ILogger<CompactionFunctions> logger)
 {
-    // To look at all datasets takes a listing of the whole container.
-    private const int HourOfAll = 3;
+    private static readonly TimeSpan s_vacuumInterval = TimeSpan.FromHours(1);
 
-    /// <summary>Looks every five minutes for datasets that have many small files: those that are written all the time, and once a day all. A compaction also
-    /// removes files that no version needs any more, and the daily look rows whose time is over.</summary>
+    /// <summary>
+    /// Checks every five minutes which of the datasets that are written all the time have many small files. A compaction also removes files
+    /// that no version needs any more.
+    /// </summary>
     [Function("CompactDatasets")]
     public async Task RunAsync([TimerTrigger("0 */5 * * * *")] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken)
     {
@@ -24,22 +25,10 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
             foreach (var dataset in await writer.DatasetsAsync(cancellationToken))
             {
                 var small = (await listing.ReadAsync(dataset, null, cancellationToken)).Count(f => f.Length < options.TargetBytes / 2);
-                if (small >= options.MinFiles || await IsVacuumDueAsync(dataset, cancellationToken))
+                if (small >= options.MinFiles || await IsVacuumDueAsync(client, dataset, cancellationToken))
                     await StartAsync(client, dataset, cancellationToken);
             }
         }
-
-        if (time.GetUtcNow() is not { Hour: HourOfAll, Minute: < 5 }) return;
-        foreach (var dataset in await datasets.ListAsync(cancellationToken))
-        {
-            await SweepAsync(dataset.Name, cancellationToken);
-            // A plain folder stays one until somebody changes it.
-            if (dataset.Fault is null && await listing.Log.FindAsync(dataset.Name, cancellationToken) is not null) await StartAsync(client, dataset.Name, cancellationToken);
-        }
-
-        await new Transactions(datasets, listing, time).ExpireAsync(cancellationToken);
-        await TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), cancellationToken);
-        await new RecycleBin(datasets, listing, time, TableDeletion.DefaultSettlesFor).ExpireAsync(cancellationToken);
     }
 
     /// <summary>Starts compacting a dataset now and returns 202.</summary>
@@ -58,22 +47,49 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
         return Responses.Ok(new CompactionStarted(name, id, client.CreateHttpManagementPayload(id).StatusQueryGetUri), StatusCodes.Status202Accepted);
     }
 
-    // Running totals leave replaced files, however few their table has.
-    private async Task<bool> IsVacuumDueAsync(string dataset, CancellationToken cancellationToken) => time.GetUtcNow().Minute < 5
-        && await listing.Log.FindAsync(dataset, cancellationToken) is { } table && TotalsTables.Is(table)
-        && table.Removed.Count >= options.MinFiles;
+    internal Task ExpireTransactionsAsync(CancellationToken ct) => new Transactions(datasets, listing, time).ExpireAsync(ct);
 
-    private async Task SweepAsync(string dataset, CancellationToken cancellationToken)
+    internal Task ExpireTemporaryTablesAsync(CancellationToken ct) => TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), ct);
+
+    internal Task ExpireDroppedTablesAsync(CancellationToken ct) =>
+        new RecycleBin(datasets, listing, time, TableDeletion.DefaultSettlesFor).ExpireAsync(ct);
+
+    internal Task ExpireRowsAsync(CancellationToken ct) =>
+        ForEachDatasetAsync("remove expired rows from", dataset => retention.SweepAsync(dataset.Name, ct), ct);
+
+    internal Task CompactAllAsync(DurableTaskClient client, CancellationToken ct) => ForEachDatasetAsync("compact", async dataset =>
     {
-        try
+        // A plain folder stays one until somebody changes it.
+        if (dataset.Fault is null && await listing.Log.FindAsync(dataset.Name, ct) is not null) await StartAsync(client, dataset.Name, ct);
+    }, ct);
+
+    // One dataset's error does not hold up the others. A transient one fails the run afterwards, so that it is repeated soon.
+    private async Task ForEachDatasetAsync(string action, Func<DatasetView, Task> run, CancellationToken ct)
+    {
+        StorageException? transient = null;
+        foreach (var dataset in await datasets.ListAsync(ct))
         {
-            await retention.SweepAsync(dataset, cancellationToken);
+            try
+            {
+                await run(dataset);
+            }
+            catch (StorageException e)
+            {
+                logger.LogError("Could not {Action} dataset '{Dataset}': {Reason}", action, dataset.Name, e.Message);
+                if (e.MayHeal) transient = e;
+            }
         }
-        catch (StorageException e)
-        {
-            // The others must not wait for it.
-            logger.LogError("Could not remove expired rows from dataset '{Dataset}': {Reason}", dataset, e.Message);
-        }
+
+        if (transient is not null) throw transient;
+    }
+
+    // Running totals leave replaced files, however few their table has.
+    private async Task<bool> IsVacuumDueAsync(DurableTaskClient client, string dataset, CancellationToken ct)
+    {
+        if (await listing.Log.FindAsync(dataset, ct) is not { } table || !TotalsTables.Is(table) || table.Removed.Count < options.MinFiles)
+            return false;
+        var last = await client.GetInstanceAsync(await OrchestrationId.FindAsync(client, "compact", dataset, ct), ct);
+        return last is null || time.GetUtcNow() - last.LastUpdatedAt >= s_vacuumInterval;
     }
 
     private static async Task<string> StartAsync(DurableTaskClient client, string dataset, CancellationToken cancellationToken)

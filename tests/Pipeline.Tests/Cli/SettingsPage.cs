@@ -85,6 +85,7 @@ internal static class SettingsPage
         ("`PipelineCompactionGrace`", "min time that replaced files are retained for running jobs", Time(new CompactionOptions().Grace)),
         ("`PipelineUploadConcurrency`", "uploads and previews on an instance's temporary disk at once; further ones wait",
             "no limit; 2 on Azure"),
+        ("`AzureWebJobs.Maintenance.Disabled`", "`true` turns off the daily expiry and compaction", ""),
         ("`PipelineSweepInterval`",
             "how often the [sweep](../Pipeline.Uploads/Arrivals/README.md#when-files-are-loaded) looks for missed blobs. "
             + "`AzureWebJobs.SweepArrivals.Disabled` turns it off",

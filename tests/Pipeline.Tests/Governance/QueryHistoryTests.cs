@@ -99,7 +99,6 @@ public sealed class QueryHistoryTests(TeamApp app) : IClassFixture<TeamApp>
         Assert.Empty((await history.ListAsync(null, 3, null, default)).Queries);
         await history.SweepAsync(default);
         Assert.Empty(await store.ListAsync(QuerySegment.Container, "", default).ToListAsync());
-        Assert.NotNull(app.Get<Pipeline.Jobs.JobFileRetention>().Queries);
     }
 
     private async Task<IReadOnlyList<QueryRecord>> ListAsync(string user) =>

@@ -12,7 +12,7 @@ namespace Pipeline.Tests.Jobs;
 /// <summary>Files of jobs that ended long ago go, and no others.</summary>
 public sealed class JobFileRetentionTests
 {
-    private static readonly DateTimeOffset s_start = new(2026, 1, 1, 4, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset s_start = new(2026, 1, 1, 15, 0, 0, TimeSpan.Zero);
 
     private readonly FakeTimeProvider _time = new(s_start);
     private readonly MemoryStore _store;

@@ -25,6 +25,7 @@ public sealed class AlertFunctions(AlertStore alerts, Quarantine quarantine)
     }
 
     /// <summary>Removes alerts that are older than 30 days, and events from quarantine whose time is over, once a day.</summary>
+    /// <remarks>Both are also maintenance duties, which are repeated if they fail.</remarks>
     [Function("SweepStreamAlerts")]
     public async Task SweepAsync([TimerTrigger("0 30 3 * * *")] TimerInfo timer, CancellationToken cancellationToken)
     {
