@@ -22,6 +22,29 @@ public sealed class UserKeyTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public async Task Add_NameOfARemovedUser_IsRejectedForGood()
+    {
+        await using var app = await StartAsync([]);
+        var (users, store) = (app.Host.Services.GetRequiredService<UserKeys>(), app.Host.Services.GetRequiredService<UserStore>());
+        await AddAsync("ida");
+        await AddAsync("noor");
+
+        // As version 1.4 left it.
+        await users.RemoveAsync("ida", default);
+        await store.ChangeAsync(stored => stored with { RemovedNames = null }, default);
+        await Assert.ThrowsAsync<ConflictException>(() => AddAsync("Ida"));
+
+        // As after so many removals that their keys are evicted.
+        await users.RemoveAsync("noor", default);
+        await store.ChangeAsync(stored => stored with { RemovedKeys = [] }, default);
+        await Assert.ThrowsAsync<ConflictException>(() => AddAsync("ida"));
+        await Assert.ThrowsAsync<ConflictException>(() => AddAsync("NOOR"));
+        await AddAsync("noor2");
+
+        Task AddAsync(string name) => users.AddAsync(name, "analyst", null, default);
+    }
+
+    [Fact]
     public async Task Request_KeyOfAUser_IsAcceptedUntilItsEnd()
     {
         await using var app = await StartAsync([]);

@@ -177,7 +177,7 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
         await access.RunAsync(grant, "once", default);
 
         await app.SendAsync("operator", "DELETE users/leaver", NoContent);
-        await AddUsersAsync("leaver");
+        await app.AddNamesakeAsync("leaver", "submitter");
         await access.RunAsync(grant, "once", default);
 
         await DeniedAsync("leaver", "from old.kept");

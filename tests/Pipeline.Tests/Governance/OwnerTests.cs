@@ -62,7 +62,7 @@ public sealed class OwnerTests(TeamApp app) : IClassFixture<TeamApp>
 
         var notes = await app.CliAsync("operator", "users", "remove", "LEAVER");
         Assert.Contains("Schedule export will pause", notes, StringComparison.Ordinal);
-        await app.AddUserAsync("leaver", "operator");
+        await app.AddNamesakeAsync("leaver", "operator");
         var paused = await MakeDueAsync("export");
         Assert.Equal((ScheduleState.Paused, "Its owner user:leaver was removed."), (paused.Status, paused.PauseReason));
         Assert.Null(paused.Last);

@@ -66,7 +66,7 @@ public sealed class OwnershipTests(TeamApp app) : IClassFixture<TeamApp>
         await SqlAsync("leaver", "create table notes (n int)");
 
         Assert.Contains("crew now owns notes", await app.CliAsync("operator", "users", "remove", "leaver", "--reassign-to", "crew"));
-        await AddUsersAsync("leaver");
+        await app.AddNamesakeAsync("leaver", "submitter");
 
         await DeniedAsync("leaver", "drop table notes");
         Assert.Contains("group:crew", await RowsAsync("operator", "show grants to colleague"));

@@ -47,6 +47,13 @@ public sealed class TeamApp : IAsyncLifetime, IDisposable
     internal async Task AddUserAsync(string name, string role) =>
         _keys[name] = (await Get<UserKeys>().AddAsync(name, role, null, default)).Key;
 
+    /// <summary>Adds a user with a removed one's name, as versions before 1.5 did.</summary>
+    internal async Task AddNamesakeAsync(string name, string role)
+    {
+        await Get<UserStore>().ChangeAsync(users => users with { RemovedKeys = null, RemovedNames = null }, default);
+        await AddUserAsync(name, role);
+    }
+
     /// <summary>Sends a request such as <c>GET jobs</c>. The name of an unknown user is sent as the key.</summary>
     internal async Task<string> SendAsync(string user, string line, HttpStatusCode expected, string? body = null)
     {

@@ -22,7 +22,7 @@ public sealed class UserKeys
     internal async Task<UserList> ListAsync(CancellationToken cancellationToken) => new([.. (await _store.ReadAsync(cancellationToken)).Users.Select(View)]);
 
     /// <summary>Adds somebody.</summary>
-    /// <exception cref="ConflictException">The name is taken.</exception>
+    /// <exception cref="ConflictException">A user has the name, or had it.</exception>
     internal async Task<UserKey> AddAsync(string name, string role, DateTimeOffset? expires, CancellationToken cancellationToken)
     {
         if (_settings.HostKnowsNoUsers)
@@ -33,10 +33,11 @@ public sealed class UserKeys
                 ProblemTypes.InvalidRequest);
         var (now, key) = (_time.GetUtcNow(), RoleKeys.NewKey());
         await _store.ChangeAsync(
-            users => users.Find(name) is { } taken ? throw new ConflictException($"User '{taken.Name}' already exists. Change the role, renew the key, or choose another name.")
-                : users.Users.Count >= MostUsers ? throw new ConflictException(
-                    $"The limit of {MostUsers} users has been reached. Remove users who have left.")
-                : users.With(new StoredUser(name, role, now, [new StoredKey(users.Hash(key), now, expires)])),
+            users =>
+            {
+                EnsureCanAdd(users, name);
+                return users.With(new StoredUser(name, role, now, [new StoredKey(users.Hash(key), now, expires)]));
+            },
             cancellationToken);
         return new UserKey(name, role, key, expires, null);
     }
@@ -94,6 +95,21 @@ public sealed class UserKeys
         else if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out end) || !char.IsAsciiDigit(text[0]))
             throw new SpecException("", $"'expires' must be a date such as 2027-01-31 (UTC), or a duration such as 90d; got '{text}'.", ProblemTypes.InvalidRequest);
         return end > now ? end : throw new SpecException("", $"'expires' is {end:yyyy-MM-dd HH:mm} UTC, which is not in the future.", ProblemTypes.InvalidRequest);
+    }
+
+    private static void EnsureCanAdd(StoredUsers users, string name)
+    {
+        if (users.Find(name) is { } taken)
+            throw new ConflictException($"User '{taken.Name}' already exists. Change the role, renew the key, or choose another name.");
+        // Commits, jobs, the query history, the audit log and row filters on current_user all know a user only by name.
+        if (users.WasRemoved(name))
+        {
+            throw new ConflictException(
+                $"The name '{name}' belonged to a removed user, and still marks that user's queries, jobs and rows. Choose another name.");
+        }
+
+        if (users.Users.Count >= MostUsers)
+            throw new ConflictException($"The limit of {MostUsers} users has been reached. Remove users who have left.");
     }
 
     private static StoredUser Existing(StoredUsers users, string name) => users.Find(name) ?? throw new NotFoundException("user", name, "/api/users");

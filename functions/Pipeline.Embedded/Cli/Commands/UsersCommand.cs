@@ -133,7 +133,7 @@ internal sealed class UserRemoveCommand : Verb
     };
 
     public UserRemoveCommand()
-        : base("remove", "Remove a user and revoke their key")
+        : base("remove", "Remove a user and revoke their key. The name cannot be used again")
     {
         Arguments.Add(_user);
         Options.Add(_successor);
