@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Pipeline.Sql;
 
 namespace Pipeline.Streams;
@@ -24,13 +25,22 @@ internal sealed record AlertCondition(string Text)
         }
     }
 
-    /// <summary>The rows of an output that meet it, by their numbers, each as a JSON array.</summary>
-    public async Task<IReadOnlyList<(long Number, string Row)>> MatchesAsync(StreamOutputReader reader, StreamOutput output, int most, CancellationToken cancellationToken)
+    /// <summary>The new rows of an output that meet it, by their numbers, each as a JSON array. Only the last page is not full.</summary>
+    public async IAsyncEnumerable<List<(long Number, string Row)>> MatchesAsync(
+        StreamOutputReader reader, StreamOutput output, int pageRows, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var opened = reader.Open(output);
         var name = SqlText.Name(Number);
-        var sql = $"SELECT * EXCLUDE ({name}), {name} FROM (SELECT *, row_number() OVER () - 1 AS {name} FROM output) WHERE ({Text}\n)";
-        var found = await opened.ReadRowsAsync(sql, [.. output.Columns, new ColumnSchema(Number, "BIGINT")], most, cancellationToken);
-        return [.. found.Rows.Select(row => (long.Parse(row.AsSpan(row.LastIndexOf(',') + 1).TrimEnd(']'), CultureInfo.InvariantCulture), row))];
+        ColumnSchema[] columns = [.. output.Columns, new(Number, "BIGINT")];
+        for (long first = output.Deleted; first < output.Rows;)
+        {
+            var offset = SqlText.Number(first);
+            var rest = $"SELECT *, row_number() OVER () - 1 + {offset} AS {name} FROM (FROM output OFFSET {offset})";
+            var found = await opened.ReadRowsAsync($"SELECT * FROM ({rest}) WHERE ({Text}\n)", columns, pageRows, cancellationToken);
+            if (found.Rows.Count > 0) yield return [.. found.Rows.Select(row => (NumberOf(row), row))];
+            first = found.Truncated ? NumberOf(found.Rows[^1]) + 1 : output.Rows;
+        }
     }
+
+    private static long NumberOf(string row) => long.Parse(row.AsSpan(row.LastIndexOf(',') + 1).TrimEnd(']'), CultureInfo.InvariantCulture);
 }

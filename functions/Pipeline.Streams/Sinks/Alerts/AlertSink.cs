@@ -6,9 +6,10 @@ namespace Pipeline.Streams;
 /// <summary>Keeps the rows that meet a condition as alerts of the stream, and calls a webhook with them if there is one.</summary>
 internal sealed class AlertSink(string name, AlertCondition condition, int index, AlertStore alerts, WebhookTarget? webhook, WebhookClient client) : IStreamSink
 {
-    // More at once would be no alerts any more.
-    private const int MostOfACommit = 1_000;
     private const int AlertsOfACall = 100;
+
+    // A page of alerts is in memory at once, and is stored as one object.
+    private const int CallsOfAPage = 50;
 
     private readonly SinkProgress _progress = new();
     private readonly StreamOutputReader _reader = new();
@@ -20,11 +21,14 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {
         if (output.Rows == 0) return;
-        var found = await FindAsync(output, cancellationToken);
-        if (found.Count == 0) return;
-        await fence.EnsureOwnedAsync(cancellationToken);
-        await alerts.WriteAsync(output.Origin, index, At(output), found, cancellationToken);
-        if (webhook is not null) await CallAsync(webhook, output.Origin, found, cancellationToken);
+        var pages = condition.MatchesAsync(_reader, output, CallsOfAPage * AlertsOfACall, cancellationToken);
+        await foreach (var (page, matches) in pages.Index())
+        {
+            var found = ToAlerts(output, matches);
+            await fence.EnsureOwnedAsync(cancellationToken);
+            await alerts.WriteAsync(output.Origin, index, At(output), found, page, cancellationToken);
+            if (webhook is not null) await CallAsync(webhook, output.Origin, page, found, cancellationToken);
+        }
     }
 
     public async Task ResetAsync(StreamOrigin origin, long? from, IStreamFence fence, CancellationToken cancellationToken)
@@ -39,10 +43,13 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
         return ValueTask.CompletedTask;
     }
 
-    private async Task CallAsync(WebhookTarget target, StreamOrigin origin, IReadOnlyList<StreamAlert> found, CancellationToken cancellationToken)
+    private async Task CallAsync(
+        WebhookTarget target, StreamOrigin origin, int page, List<StreamAlert> found, CancellationToken cancellationToken)
     {
-        foreach (var (part, some) in found.Chunk(AlertsOfACall).Index().Skip(_progress.Of(origin)))
+        foreach (var (call, some) in found.Chunk(AlertsOfACall).Index())
         {
+            var part = (page * CallsOfAPage) + call;
+            if (part < _progress.Of(origin)) continue;
             var key = string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{origin.Generation}/{origin.Place}/{origin.Commit}/alert-{index}/{part}");
             var body = RowJson.Document(writer =>
             {
@@ -61,14 +68,13 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
     // By what a replay does not change, so that an alert keeps its place in the order.
     private static long At(StreamOutput output) => output.Windows is { Count: > 0 } windows ? windows.Max(w => w.End) : output.Enqueued;
 
-    private async Task<IReadOnlyList<StreamAlert>> FindAsync(StreamOutput output, CancellationToken cancellationToken)
+    private List<StreamAlert> ToAlerts(StreamOutput output, List<(long Number, string Row)> matches)
     {
         var json = new RowJson(output.Columns);
         var found = new List<StreamAlert>();
         var next = 0;
-        foreach (var (number, row) in await condition.MatchesAsync(_reader, output, MostOfACommit, cancellationToken))
+        foreach (var (number, row) in matches)
         {
-            if (number < output.Deleted) continue;
             OutputWindow? window = null;
             if (output.Windows is { } windows)
             {

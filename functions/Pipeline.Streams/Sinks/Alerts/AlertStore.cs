@@ -6,7 +6,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.Streams;
 
-/// <summary>Keeps alerts: an object for the alerts of one commit, named so that a listing gives the latest first and that writing
+/// <summary>Keeps alerts: an object for each page of a commit's alerts, named so that the latest sort first and that writing
 /// twice changes nothing.</summary>
 public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
 {
@@ -23,10 +23,14 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
     /// <param name="sink">The sink's place in the spec.</param>
     /// <param name="at">The time that alerts are ordered by, in microseconds since 1970.</param>
     /// <param name="alerts">The alerts.</param>
+    /// <param name="page">Which of the commit's pages they are, from 0.</param>
     /// <param name="ct">Gives up.</param>
-    internal Task WriteAsync(StreamOrigin origin, int sink, long at, IReadOnlyList<StreamAlert> alerts, CancellationToken ct)
+    internal Task WriteAsync(StreamOrigin origin, int sink, long at, IReadOnlyList<StreamAlert> alerts, int page, CancellationToken ct)
     {
-        var path = string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{long.MaxValue - at:D19}-{origin.Generation}-{origin.Place}-{origin.Commit:D12}-{sink}.json");
+        // Later pages sort first.
+        var suffix = page == 0 ? "" : $"-{int.MaxValue - page:D10}";
+        var path = string.Create(CultureInfo.InvariantCulture,
+            $"{origin.Stream}/{long.MaxValue - at:D19}-{origin.Generation}-{origin.Place}-{origin.Commit:D12}-{sink}{suffix}.json");
         return store.WriteAsync(Container, path, Content(alerts), WriteCondition.None, ct);
     }
 
@@ -62,7 +66,7 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
     /// later, or of all. Of rows without windows those stay that may be from before.</summary>
     internal async Task RemoveAsync(StreamOrigin origin, int sink, long? from, CancellationToken ct)
     {
-        string? rows = null;
+        var oldest = new List<string>();
         await foreach (var file in store.ListSortedAsync(Container, $"{origin.Stream}/", ct))
         {
             if (Parse(file.Path) is not var (at, generation, place, of) || generation >= origin.Generation || place != origin.Place || of != sink)
@@ -73,9 +77,13 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
             if (kept is [{ WindowStart: null }, ..])
             {
                 // The oldest commit behind that time may have begun before it.
-                if (rows is not null)
-                    await store.DeleteAsync(Container, rows, ct);
-                rows = file.Path;
+                if (oldest.Count > 0 && CommitOf(oldest[0]) != CommitOf(file.Path))
+                {
+                    foreach (var page in oldest) await store.DeleteAsync(Container, page, ct);
+                    oldest.Clear();
+                }
+
+                oldest.Add(file.Path);
             }
             else if (kept.Count == 0)
             {
@@ -106,8 +114,10 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
         ? (long.MaxValue - Number<long>(match.Groups[1]), Number<int>(match.Groups[2]), match.Groups[3].Value, Number<int>(match.Groups[4]))
         : null;
 
+    private static string CommitOf(string path) => path[..Name().Match(path).Groups[4].Index];
+
     private static T Number<T>(Group digits) where T : INumber<T> => T.Parse(digits.ValueSpan, CultureInfo.InvariantCulture);
 
-    [GeneratedRegex("/([0-9]{19})-([0-9]{1,9})-((?:input|shuffle)-[0-9]{1,5})-[0-9]{12,18}-([0-9]{1,3})\\.json$")]
+    [GeneratedRegex("/([0-9]{19})-([0-9]{1,9})-((?:input|shuffle)-[0-9]{1,5})-[0-9]{12,18}-([0-9]{1,3})(?:-[0-9]{10})?\\.json$")]
     private static partial Regex Name();
 }

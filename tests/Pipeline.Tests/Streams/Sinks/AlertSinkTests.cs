@@ -120,6 +120,40 @@ public sealed class AlertSinkTests : IDisposable
         Assert.Equal(150, (await _alerts.LatestAsync("vwap", 1_000, default)).Count);
     }
 
+    [Fact]
+    public async Task Publish_ThousandsInACommit_StoresAndDeliversEachOnce()
+    {
+        await using var receiver = await Receiver.StartAsync();
+        var expected = Enumerable.Range(0, 10_150).Select(i => $"S{2 * i}").ToList();
+
+        await PublishAsync("vwap % 2 = 0", _outputs.Rows(0, 20_300), $$""", "webhook": "{{receiver.Url}}" """);
+
+        var delivered = receiver.Taken.SelectMany(call => JsonDocument.Parse(call.Body).RootElement.GetProperty("alerts").EnumerateArray());
+        Assert.Equal(expected, delivered.Select(alert => alert.GetProperty("row").GetProperty("symbol").GetString()));
+        Assert.Distinct(receiver.Taken.Select(call => call.Key));
+        var stored = await _alerts.LatestAsync("vwap", 20_000, default);
+        Assert.Equal(expected, stored.Reverse().Select(alert => alert.Row.GetProperty("symbol").GetString()));
+    }
+
+    [Fact]
+    public async Task Publish_AfterManyDeletedRows_HasTheNewOnes()
+    {
+        await PublishAsync("true", _outputs.Rows(0, 1_201) with { Deleted = 1_200 });
+
+        Assert.Equal("S1200", Assert.Single(await _alerts.LatestAsync("vwap", 9, default)).Row.GetProperty("symbol").GetString());
+    }
+
+    [Fact]
+    public async Task Reset_CommitsOfSeveralPages_RetainsOrRemovesEachWhole()
+    {
+        for (var commit = 1; commit <= 2; commit++)
+            await PublishAsync("true", _outputs.Rows(commit, 5_000 + commit) with { Enqueued = Outputs.Minute(commit) });
+
+        await Sink("true").ResetAsync(new StreamOrigin("vwap", 2, StreamStage.Input, 2, 0), Outputs.Minute(0), _fence, default);
+
+        Assert.Equal(5_001, (await _alerts.LatestAsync("vwap", 20_000, default)).Count);
+    }
+
     [Theory]
     [InlineData("vwap > ", "Must be a valid condition on the columns")]
     [InlineData("vwapp > 1", "vwapp")]
