@@ -64,7 +64,7 @@ public partial class PipelineClient
     public Task<JobView> WaitAsync(string id, IProgress<JobView>? progress = null, CancellationToken cancellationToken = default) =>
         new JobWatcher(this, TimeProvider.System, TimeSpan.FromSeconds(1)).WatchAsync(id, job => progress?.Report(job), cancellationToken);
 
-    /// <summary>Gets one page of a completed job's rows.</summary>
+    /// <summary>Gets one page of a completed job's rows, or with a warning, of those that a grid job has so far.</summary>
     public Task<JobResult> GetResultAsync(string id, int top = 1_000, string? continuationToken = null, CancellationToken cancellationToken = default)
     {
         var next = continuationToken is null ? "" : $"&continuationToken={Uri.EscapeDataString(continuationToken)}";
@@ -73,7 +73,17 @@ public partial class PipelineClient
 
     /// <summary>Writes all rows of a completed job to a stream.</summary>
     public Task SaveResultAsync(string id, ResultFormat format, Stream target, bool forExcel = false, int? top = null, CancellationToken cancellationToken = default) =>
-        ExchangeAsync(HttpMethod.Get, $"{JobPath(id)}/result?{FormatQuery(format, forExcel, top)}", null, (response, token) => CopyAsync(response, target, token), cancellationToken);
+        SaveResultAsync(id, format, target, forExcel, top, _ => throw NotCompleted(id), cancellationToken);
+
+    /// <summary>The same, with a receiver of the warnings that come with an incomplete result.</summary>
+    internal Task SaveResultAsync(
+        string id, ResultFormat format, Stream target, bool forExcel, int? top, Action<string> onWarning,
+        CancellationToken cancellationToken) =>
+        ExchangeAsync(HttpMethod.Get, $"{JobPath(id)}/result?{FormatQuery(format, forExcel, top)}", null, (response, token) =>
+        {
+            foreach (var warning in WarningsOf(response)) onWarning(warning);
+            return CopyAsync(response, target, token);
+        }, cancellationToken);
 
     /// <summary>Runs a query.</summary>
     /// <returns>The rows, or the job that computes them.</returns>
@@ -120,6 +130,10 @@ public partial class PipelineClient
     /// <summary>Starts a new job with the spec of an existing one.</summary>
     public Task<JobAccepted> RestartAsync(string id, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, $"{JobPath(id)}/restart", null, ClientJson.Default.JobAccepted, cancellationToken);
+
+    // For the methods that promise all rows, and cannot return a warning.
+    private static PipelineException NotCompleted(string id) =>
+        new($"Job '{id}' has not completed. {nameof(GetResultAsync)} returns the rows that it has so far.");
 
     private static string FormatQuery(ResultFormat format, bool forExcel, int? top) =>
         string.Create(CultureInfo.InvariantCulture, $"format={format.ToString().ToLowerInvariant()}{(forExcel ? "&excel=1" : "")}{(top is null ? "" : $"&top={top}")}");

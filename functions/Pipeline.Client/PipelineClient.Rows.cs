@@ -23,6 +23,8 @@ public partial class PipelineClient
         do
         {
             var page = await GetResultAsync(id, RowsAtOnce, next, cancellationToken).ConfigureAwait(false);
+            if (page.Warnings is { Count: > 0 })
+                throw NotCompleted(id);
             foreach (var row in Read<T>(page, options))
                 yield return row;
             next = page.ContinuationToken;

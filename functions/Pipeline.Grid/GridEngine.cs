@@ -94,12 +94,11 @@ public sealed class GridEngine
         return report;
     }
 
-    /// <summary>Closes the job: hosts are told to give up what they still have of it, and all that it kept goes.</summary>
+    /// <summary>Closes the job: hosts are told to give up what they still have of it, and only its validated rows stay.</summary>
     public async Task CloseAsync(JobRun run, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(run);
-        await _shards.ExecuteAsync((t, _, _) => JobCommands.CloseJob(t, run.JobId, run.Run), cancellationToken);
-        await _sweeper.SweepAsync(run.JobId, cancellationToken);
+        await _sweeper.CloseAsync(run.JobId, run.Run, cancellationToken);
     }
 
     /// <summary>The fields of the specs of grid jobs.</summary>

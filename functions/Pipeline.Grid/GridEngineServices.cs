@@ -28,6 +28,8 @@ internal static class GridEngineServices
         .AddSingleton<ResultFiles>()
         .AddSingleton<UnitValidator>()
         .AddSingleton<Assimilator>()
+        .AddSingleton<ValidatedResults>()
+        .AddSingleton<IPartialResults>(provider => provider.GetRequiredService<ValidatedResults>())
         .AddSingleton<GridSweeper>()
         .AddSingleton<IJobRemains>(provider => provider.GetRequiredService<GridSweeper>())
         .AddSingleton(provider => new GridEngine(

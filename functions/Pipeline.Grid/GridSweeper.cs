@@ -1,3 +1,4 @@
+using Pipeline.Grid.Assimilation;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Grid.Units;
 using Pipeline.Jobs;
@@ -6,7 +7,7 @@ using Pipeline.Storage;
 namespace Pipeline.Grid;
 
 /// <summary>Removes files that no unit needs any more.</summary>
-internal sealed class GridSweeper(IObjectStore store, GridShards shards, TimeProvider time) : IJobRemains
+internal sealed class GridSweeper(IObjectStore store, GridShards shards, ValidatedResults validated, TimeProvider time) : IRetainedRemains
 {
     // A job that is being split has touched its shared files within this time, or its units name them.
     private static readonly TimeSpan Untouched = TimeSpan.FromHours(1);
@@ -17,7 +18,18 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, TimePro
         // Of another kind of job there is nothing here, and no log is begun for it.
         if (!await store.ListAsync(GridFiles.Container, GridFiles.Inputs(jobId), cancellationToken).AnyAsync(cancellationToken) && await store.FindAsync(GridFiles.Container, GridShards.CountPath, cancellationToken) is null)
             return;
-        await shards.ExecuteAsync((t, _, _) => JobCommands.CloseJob(t, jobId, run: null), cancellationToken);
+        await CloseAsync(jobId, run: null, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public Task<bool> RetainsFilesAsync(string jobId, CancellationToken ct) => validated.AreRetainedAsync(jobId, ct);
+
+    /// <summary>Closes a run of a job, or any for null, and removes its files except for the validated rows.</summary>
+    public async Task CloseAsync(string jobId, string? run, CancellationToken cancellationToken)
+    {
+        await validated.RetainAsync(jobId, cancellationToken);
+        await shards.ExecuteAsync((t, _, _) => JobCommands.CloseJob(t, jobId, run), cancellationToken);
+        await validated.DeletePreviewsAsync(jobId, DateTimeOffset.MaxValue, cancellationToken);
         await SweepAsync(jobId, cancellationToken);
     }
 
@@ -32,7 +44,7 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, TimePro
     }
 
     /// <summary>Removes all that a closed job had, and shared files that no open job names.</summary>
-    public async Task SweepAsync(string jobId, CancellationToken cancellationToken)
+    private async Task SweepAsync(string jobId, CancellationToken cancellationToken)
     {
         foreach (var folder in new[] { GridFiles.Inputs(jobId), GridFiles.Results(jobId), GridFiles.Uploads(jobId) })
         {

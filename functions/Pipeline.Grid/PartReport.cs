@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Grid;
@@ -10,4 +11,12 @@ namespace Pipeline.Grid;
 /// <param name="Failures">A list of the units that were given up, in the container <c>results</c>; null where none was.</param>
 /// <param name="Error">Why it could not be made.</param>
 /// <param name="Reason">Why results of such a unit failed, in a host's words; null where none has said.</param>
-public sealed record PartReport(string? File, long Rows, long Bytes, IReadOnlyList<ResultColumn>? Columns, string? Failures = null, JobError? Error = null, string? Reason = null);
+public sealed record PartReport(
+    string? File, long Rows, long Bytes, IReadOnlyList<ResultColumn>? Columns, string? Failures = null, JobError? Error = null,
+    string? Reason = null)
+{
+    /// <summary>The numbers of its units. Only the stored report has them, since version 1.5.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<int>? Units { get; init; }
+}

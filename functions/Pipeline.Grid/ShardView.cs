@@ -38,6 +38,14 @@ internal sealed record ShardView(Tally Tally, IReadOnlyList<int> Validate, IRead
         ];
     }
 
+    /// <summary>A job's open run, and its validated units that wait for their part.</summary>
+    public static (JobRow? Job, List<WorkUnit> Units) Validated(GridTransaction transaction, string jobId)
+    {
+        var state = transaction.State;
+        var waiting = state.Index.Job(jobId)?.AwaitingAssimilation.Select(number => state.Units.Find(new UnitKey(jobId, number))!) ?? [];
+        return (state.Jobs.Find(jobId), [.. waiting.Where(unit => unit.Canonical is not null)]);
+    }
+
     public static (JobRow? Job, IReadOnlyList<WorkUnit> Units) ToAssimilate(GridTransaction transaction, GridUnits task) =>
         (JobCommands.Find(transaction, task.Job.JobId, task.Job.Run), [.. task.Units.Select(u => transaction.State.Units.Find(new UnitKey(task.Job.JobId, u))).OfType<WorkUnit>().Where(u => u.IsOver)]);
 }

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
@@ -137,6 +138,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     }
 
     /// <summary>Returns the rows of a completed job, page by page or as a single file.</summary>
+    /// <remarks>A grid job that has not completed returns the rows that are validated, with a warning.</remarks>
     [Function("GetJobResult")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
@@ -153,13 +155,21 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         CancellationToken cancellationToken)
     {
         var job = await jobs.GetAsync(client, id, cancellationToken);
+        PartialResult? partial = null;
         if (job.Output is null)
-            throw new ConflictException($"Job '{id}' has no result: it is {job.Status}.{(job.Error is null ? " Try again when it is Completed." : $" {job.Error.Message}")}");
+        {
+            var kinds = request.HttpContext.RequestServices?.GetServices<IPartialResults>() ?? [];
+            partial = await PartialResult.FindAsync(kinds, job, cancellationToken) ?? throw NoResult(job);
+            job = job with { Output = partial.Output };
+        }
+
         if (ResultFile.FormatOf(request) is { } format)
         {
             await _access.EnsureResultAsync(job, isPreview: false, cancellationToken);
             var file = await results.ExportAsync(
                 job.Output, format, ResultFile.IsForExcel(request), Responses.Number(request.Query, "top", 1), cancellationToken);
+            foreach (var warning in partial?.Warnings ?? [])
+                request.HttpContext.Response.Headers.Append(JobResult.WarningHeader, Uri.EscapeDataString(warning));
             return ResultFile.Answer(file, format, job.Name);
         }
 
@@ -167,7 +177,9 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         var token = NullIfEmpty(request.Query["continuationToken"]);
         var isPreview = job.Output.Rows <= JobDataAccess.PreviewRows || (token is null && top <= JobDataAccess.PreviewRows);
         await _access.EnsureResultAsync(job, isPreview, cancellationToken);
-        return Responses.Ok(await results.ReadAsync(job.Output, top, cancellationToken, token));
+        return Responses.Ok(partial is null
+            ? await results.ReadAsync(job.Output, top, cancellationToken, token)
+            : await partial.ReadAsync(results, top, token, cancellationToken));
     }
 
     /// <summary>Returns an artifact of a completed job, for example an image.</summary>
@@ -242,6 +254,12 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         return Responses.Ok(
             new JobAccepted(id, kind, urls?.StatusQueryGetUri, urls?.SendEventPostUri, urls?.TerminatePostUri, urls?.SuspendPostUri, urls?.ResumePostUri, urls?.PurgeHistoryDeleteUri),
             StatusCodes.Status202Accepted);
+    }
+
+    private static ConflictException NoResult(JobView job)
+    {
+        var advice = job.Status == JobStatus.Canceled ? "Restart it." : "Try again when it is Completed.";
+        return new ConflictException($"Job '{job.Id}' has no result: it is {job.Status}. {job.Error?.Message ?? advice}");
     }
 
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;

@@ -20,7 +20,10 @@ public sealed record JobResult(
     /// <summary>The response header with a warning of a query, percent-encoded. It occurs once for each.</summary>
     internal const string WarningHeader = "Pipeline-Warning";
 
-    /// <summary>For a query that ran without a job, what was guessed, skipped or changed in its files; null if nothing was.</summary>
+    /// <summary>
+    /// For a query that ran without a job, what was guessed, skipped or changed in its files. For a grid job that has not completed, that
+    /// its rows are incomplete. Otherwise null.
+    /// </summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
     /// <summary>True if a query was answered from the cache of results; otherwise null.</summary>

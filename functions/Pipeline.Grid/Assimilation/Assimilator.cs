@@ -20,11 +20,12 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
     public async Task<PartReport> WriteAsync(JobRun run, int part, IGridApplication application, JobRow? job, IReadOnlyList<WorkUnit> units, CancellationToken cancellationToken)
     {
         if (await parts.FindPartAsync(run, part, cancellationToken) is { } written)
-            return written;
+            return written with { Units = null };
         if (job is null)
             throw new InvalidDataException($"Job '{run.JobId}' is no longer open.");
         var name = string.Create(CultureInfo.InvariantCulture, $"{JobFiles.Result(run.JobId)}{run.Run}-{part:D5}");
-        var report = await WriteRowsAsync($"{name}.parquet", application, job, [.. units.Where(u => u.Canonical is not null).OrderBy(u => u.Setup.Number)], cancellationToken);
+        var valid = units.Where(u => u.Canonical is not null).OrderBy(u => u.Setup.Number).ToList();
+        var report = await WriteRowsAsync($"{name}.parquet", application, job, valid, WriteCondition.None, cancellationToken);
         var failed = units.Where(u => u.Error != UnitError.None).OrderBy(u => u.Setup.Number).ToList();
         if (failed.Count > 0)
         {
@@ -32,11 +33,14 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
             await store.WriteAsync(JobFiles.Results, $"{name}-failed.json", new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(list, StoredJson.Options)), WriteCondition.None, cancellationToken);
             report = report with { Failures = $"{name}-failed.json", Reason = failed.SelectMany(ErrorsOf).FirstOrDefault() };
         }
-        await parts.WriteAsync(run, part, report, cancellationToken);
+        await parts.WriteAsync(run, part, report with { Units = [.. units.Select(unit => unit.Setup.Number)] }, cancellationToken);
         return report;
     }
 
-    private async Task<PartReport> WriteRowsAsync(string path, IGridApplication application, JobRow job, List<WorkUnit> units, CancellationToken cancellationToken)
+    /// <summary>Writes the canonical results of units to a file among the results.</summary>
+    public async Task<PartReport> WriteRowsAsync(
+        string path, IGridApplication application, JobRow job, List<WorkUnit> units, WriteCondition condition,
+        CancellationToken cancellationToken)
     {
         if (units.Count == 0)
             return new PartReport(null, 0, 0, null);
@@ -68,8 +72,16 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
             }
         }
         await using var whole = PortableFile.OpenRead(local);
-        var stored = await store.WriteAsync(JobFiles.Results, path, whole, WriteCondition.None, cancellationToken);
-        return new PartReport(path, rows, stored.Length, columns);
+        var report = new PartReport(path, rows, whole.Length, columns);
+        try
+        {
+            await store.WriteAsync(JobFiles.Results, path, whole, condition, cancellationToken);
+        }
+        catch (ConditionFailedException) when (condition.MustBeAbsent)
+        {
+            // Another instance has written the same rows, and may be reading them.
+        }
+        return report;
     }
 
     // The canonical result, or where its file is no longer what was validated, one that was found to agree with it.

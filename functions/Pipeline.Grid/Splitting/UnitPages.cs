@@ -18,6 +18,13 @@ internal sealed class UnitPages(IObjectStore store)
 
     public Task<PartReport?> FindPartAsync(JobRun run, int part, CancellationToken cancellationToken) => TryReadAsync<PartReport>(PathOf(run, "parts", part), cancellationToken);
 
+    /// <summary>The parts that are written, in order.</summary>
+    public async Task<List<PartReport>> ReadPartsAsync(JobRun run, CancellationToken ct)
+    {
+        var files = await store.ListSortedAsync(JobFiles.Container, $"{JobFiles.Work(run.JobId, run.Run)}parts/", ct).ToListAsync(ct);
+        return [.. (await Concurrent.SelectAsync(files, file => TryReadAsync<PartReport>(file.Path, ct), ct)).OfType<PartReport>()];
+    }
+
     private Task<ObjectInfo> WriteAsync<T>(string path, T document, CancellationToken cancellationToken) =>
         store.WriteAsync(JobFiles.Container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options)), WriteCondition.None, cancellationToken);
 

@@ -11,7 +11,7 @@ public sealed partial class RecursionTests
     [
         // They count their levels.
         "ArrowSchemaGuard", "AvroPayloads.Fields", "DuckDbType.Read", "FileGlob.Walk", "JsonPayloads.Fields", "ProtobufPayloads.Fields",
-        "ThriftCompactReader.Skip", "VariantGuard.CheckValue", "SortedListing.ListAsync",
+        "ThriftCompactReader.Skip", "VariantGuard.CheckValue", "SortedListing.ListAsync", "ValidatedResults.CollectAsync",
 
         // The depth of their input was limited when it was read.
         "ArrowCells", "ArrowTable", "BinaryValues.Of", "ClassicNetCdfReader.Read", "DurableFolder.Create", "IncrementalSteps.JobsOf",

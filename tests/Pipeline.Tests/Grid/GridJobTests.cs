@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Pipeline.Grid;
+using Pipeline.Grid.Assimilation;
 using Pipeline.Grid.Limits;
 using Pipeline.Grid.Log;
+using Pipeline.Grid.Scheduling;
 using Pipeline.Grid.State;
 using Pipeline.Jobs;
 
@@ -46,6 +48,61 @@ public sealed class GridJobTests
         await Assert.ThrowsAsync<JobFailedException>(() => hub.RunAsync(units: 3));
 
         Assert.Equal(JobError.Cancelled, hub.Shown!.Error!.Message);
+    }
+
+    [Theory]
+    [InlineData(1, 1_000)]
+    [InlineData(3, 4)]
+    public async Task Job_WithAStraggler_HasItsValidatedRowsWhileItRunsAndAfterItIsCancelled(int shards, int unitsPerFile)
+    {
+        await using var hub = new GridHub(Settings(("PipelineGridShards", shards), ("PipelineGridUnitsPerFile", unitsPerFile)));
+        hub.WhileWaiting = async () =>
+        {
+            await AllAsync(hub, 12, _ => unit => unit == 10 ? null : SquareApplication.Answer(unit));
+            if (hub.Shown!.Progress.TasksDone < 10) return;
+            Assert.Equal(Expected(10), await ValidatedRowsAsync(hub, hasEnded: false));
+            await JobCancellation.MarkAsync(hub.Store, "job", hub.Now, default);
+            var cleanup = new JobCleanup(hub.Store, hub.Service<IEnumerable<IJobRemains>>());
+            await Task.WhenAll(cleanup.RemoveJobFiles("job", default), cleanup.RemoveJobFiles("job", default));
+            await cleanup.RemoveJobFiles("job", default);
+        };
+
+        await Assert.ThrowsAsync<JobFailedException>(() => hub.RunAsync(units: 11));
+
+        Assert.Equal(Expected(10), await ValidatedRowsAsync(hub, hasEnded: true));
+        Assert.Equal((10 / unitsPerFile) + 1, hub.Store.Paths("results").Count);
+        Assert.DoesNotContain(hub.Store.Paths("grid"), path => path.Contains("job", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task PartialResult_WhileAPartIsBeingWritten_HasEachRowOnceAndRejectsAnOlderPage()
+    {
+        await using var hub = new GridHub();
+        hub.WhileWaiting = async () =>
+        {
+            await AllAsync(hub, 4, _ => unit => unit == 3 ? null : SquareApplication.Answer(unit));
+            if (hub.Shown!.Progress.TasksDone < 3) return;
+            var token = (await PageAsync(null)).ContinuationToken;
+            Assert.Single((await PageAsync(token)).Rows);
+
+            var (job, units) = (await hub.Service<GridShards>().ExecuteAsync((t, _, _) => ShardView.Validated(t, "job"), default))[0];
+            var run = new JobRun("job", job!.Setup.Run);
+            await hub.Service<Assimilator>().WriteAsync(run, 0, new SquareApplication(), job, units[1..], default);
+
+            Assert.Equal(Expected(3), await ValidatedRowsAsync(hub, hasEnded: false));
+            await Assert.ThrowsAsync<ConflictException>(() => PageAsync(token));
+            // As a job that fails does.
+            await hub.Service<GridEngine>().CloseAsync(run, default);
+        };
+
+        await Assert.ThrowsAsync<JobFailedException>(() => hub.RunAsync(units: 4));
+        Assert.Equal(Expected(3), await ValidatedRowsAsync(hub, hasEnded: true));
+
+        async Task<JobResult> PageAsync(string? token)
+        {
+            var output = await hub.Service<IPartialResults>().FindAsync("job", hasEnded: false, default);
+            return await new PartialResult(output!, []).ReadAsync(hub.Service<JobResultReader>(), 2, token, default);
+        }
     }
 
     [Fact]
@@ -287,6 +344,9 @@ public sealed class GridJobTests
         for (var host = 0; host < hosts; host++)
             await hub.WorkAsync(GridRuns.Host(host), make(host));
     }
+
+    private static async Task<IEnumerable<string>> ValidatedRowsAsync(GridHub hub, bool hasEnded) =>
+        (await hub.RowsAsync((await hub.Service<IPartialResults>().FindAsync("job", hasEnded, default))!)).Order(StringComparer.Ordinal);
 
     private static IEnumerable<string> Expected(int units) => Enumerable.Range(0, units)
         .Select(n => (long)n * n)

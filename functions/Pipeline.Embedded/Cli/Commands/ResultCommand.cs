@@ -22,7 +22,7 @@ internal sealed class ResultCommand : Verb
     };
 
     public ResultCommand()
-        : base("result", "Show a completed job's rows")
+        : base("result", "Show a completed job's rows, or a grid job's so far")
     {
         Arguments.Add(_id);
         _output.AddTo(this);
@@ -47,9 +47,14 @@ internal sealed class ResultCommand : Verb
         var target = _output.Read(context, parsed);
         await using var app = await context.ConnectAsync();
         if (parsed.GetValue(_files) is { } folder)
+        {
             await new ReturnedFiles(context, app.Client, parsed.GetRequiredValue(_id), folder).SaveAsync();
-        else
-            await target.WriteAsync(new JobRows(app.Client, parsed.GetRequiredValue(_id)));
+            return;
+        }
+
+        var rows = new JobRows(app.Client, parsed.GetRequiredValue(_id));
+        await target.WriteAsync(rows);
+        JobText.Warn(context, rows.Warnings);
     }
 
     private static async Task SaveAsync(CliContext context, string id, string artifact, string? file)

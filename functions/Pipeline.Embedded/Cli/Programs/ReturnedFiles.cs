@@ -108,8 +108,11 @@ internal sealed class ReturnedFiles(CliContext context, PipelineClient client, s
             return await FetchCommandAsync(job);
         if (job.Kind == WorkflowSpec.Kind)
             return await FetchStepsAsync();
-        if (job is not { Kind: "grid", Output.Columns: [_, { Name: "file" }, { Name: "content", Type: "BLOB" }] })
+        var partial = job is { Kind: "grid", Output: null } ? await client.GetResultAsync(id, 1, null, context.Interrupted) : null;
+        var columns = partial?.Columns ?? job.Output?.Columns;
+        if (job.Kind != "grid" || columns is not [_, { Name: "file" }, { Name: "content", Type: "BLOB" }])
             throw new CliException(CliFault.Usage("--files applies to command jobs, workflows, and grid jobs with an outputFolder."));
+        JobText.Warn(context, partial?.Warnings);
         await foreach (var page in PagesAsync(id, 100))
         {
             foreach (var row in page.Rows)
