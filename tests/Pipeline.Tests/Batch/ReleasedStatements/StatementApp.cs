@@ -30,6 +30,8 @@ internal sealed partial class StatementApp : IAsyncDisposable
         Folder.Settings["PipelineRegion"] = "westeurope";
         Folder.Settings["PipelineConnections:lake:directory"] = Directory.CreateDirectory(Folder["lake"]).FullName;
         Folder.Settings["PipelineConnections:lake:writable"] = "true";
+        // The recorded dropped table can be restored, however late this runs.
+        Folder.Settings["PipelineDatasetRetention"] = "3650d";
         // No timer may expire or compact what was recorded.
         foreach (var timer in Timers()) Folder.Settings[$"AzureWebJobs.{timer}.Disabled"] = "true";
         await Folder.ServeAsync();

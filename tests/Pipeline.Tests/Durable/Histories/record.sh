@@ -120,6 +120,10 @@ run '{ "kind": "workflow", "id": "workflow", "name": "completed", "steps": {
     "each": { "forEach": { "n": [1, 2] }, "query": "select $n as n" },
     "check": { "kind": "check", "query": "select 1 as n where false", "after": ["each"] } } }'
 
+# A script with a transaction that commits, and one that is rolled back.
+echo 'begin; insert into ones values (2); delete from sizes where x = 0; commit; begin; delete from ones; rollback;' > script.sql
+"$program" run script.sql --root root --quiet > answer.txt || cat answer.txt
+
 # An array job, one that fails, and a gang that is started twice. Its launcher only has to fail once.
 if "$program" exec --help > /dev/null 2>&1; then
     run '{ "kind": "command", "id": "command", "name": "array", "command": ["true"], "each": { "count": 40 }, "parallel": 2 }'
