@@ -68,7 +68,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _scheduling = new JobScheduling(() => _hub as TaskHub);
         var capacity = new InstanceCapacity(Resources.OfMachine, HubOptions().MaxConcurrentActivities);
         builder.Services.AddSingleton<ITaskQueue>(_scheduling).AddSingleton(capacity);
-        builder.Services.AddSingleton(membership is null ? Topology.SingleProcess : Topology.Distributed);
+        builder.Services.AddSingleton(membership is null && options.JoinTaskHub is null ? Topology.SingleProcess : Topology.Distributed);
         if (membership is not null)
             builder.Services.AddSingleton<IClusterDirectory>(membership.Directory).AddSingleton<IQueueProbe>(membership.Account);
         else builder.Services.AddSingleton<IHubNamespace>(_namespace);
@@ -105,7 +105,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _invoker = new FunctionInvoker(Services.GetRequiredService<IServiceScopeFactory>(), _loggers, app.Middleware, _worker is null ? null : _worker.RunAsync);
         var durable = _worker?.Durable(_catalog) ?? new DurableFunctions(_catalog, _invoker);
         if (membership is not null) _member = new MemberRuntime(membership, HubOptions(), durable, capacity, _loggers);
-        _hub = _member?.Hub ?? new TaskHub(HubOptions(), durable, _loggers);
+        _hub = _member?.Hub ?? options.JoinTaskHub?.Invoke(HubOptions(), durable) ?? new TaskHub(HubOptions(), durable, _loggers);
     }
 
     /// <summary>The address of the app, with the port that was taken.</summary>

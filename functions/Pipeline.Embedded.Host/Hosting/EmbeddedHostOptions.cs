@@ -3,6 +3,7 @@ using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Cluster;
+using Pipeline.Embedded.Durable;
 using Pipeline.Embedded.Http;
 
 namespace Pipeline.Embedded.Hosting;
@@ -74,6 +75,9 @@ public sealed record EmbeddedHostOptions
 
     /// <summary>Makes the host a member of the cluster in <c>AzureWebJobsStorage</c>; null for one machine.</summary>
     internal MemberOptions? Member { get; init; }
+
+    /// <summary>Joins a task hub that other hosts of this process share; null for a hub of its own.</summary>
+    internal Func<TaskHubOptions, IDurableFunctions, ITaskHub>? JoinTaskHub { get; init; }
 
     /// <summary>Makes the port of <see cref="Url"/> speak TLS; null for plain HTTP.</summary>
     internal ServerCertificate? Certificate { get; init; }

@@ -1,0 +1,101 @@
+using System.Collections.Concurrent;
+using Pipeline.Storage;
+using Pipeline.Tests.Storage;
+
+namespace Pipeline.Tests.InProcess;
+
+/// <summary>A request that a host sends to the storage account. Its path starts with the container.</summary>
+internal sealed record StorageRequest(int Host, string Method, string Path)
+{
+    /// <summary>The content that it has sent or received.</summary>
+    public long Bytes { get; init; }
+
+    public bool IsChange => Method is "PUT" or "DELETE";
+
+    public bool IsOfDatasets => Path.StartsWith($"{DatasetFolders.Container}/", StringComparison.Ordinal);
+
+    public override string ToString() => $"host {Host}: {Method} {Path}";
+}
+
+/// <summary>The shares of requests that meet a fault.</summary>
+/// <param name="Delayed">Those that later ones may overtake.</param>
+/// <param name="Failed">Those that get a 503 without an effect.</param>
+/// <param name="Repeated">The changes whose response is lost, so that the client sends them again.</param>
+internal sealed record StorageFaults(double Delayed = 0, double Failed = 0, double Repeated = 0);
+
+/// <summary>A request that does not reach the storage account until it is released, even if its host has died meanwhile.</summary>
+internal sealed class HeldRequest(Func<StorageRequest, bool> matches, int skipped) : IDisposable
+{
+    private readonly TaskCompletionSource<StorageRequest> _sent = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _seen;
+
+    public Task<StorageRequest> Sent => _sent.Task;
+
+    public void Release() => _released.TrySetResult();
+
+    public Task PassAsync(StorageRequest request) =>
+        matches(request) && Interlocked.Increment(ref _seen) > skipped && _sent.TrySetResult(request) ? _released.Task : Task.CompletedTask;
+
+    public void Dispose() => Release();
+}
+
+/// <summary>The storage account of a <see cref="TestCluster"/>. By a seed, it delays, fails and repeats requests.</summary>
+internal sealed class SimulatedStorage(TimeProvider clock, int seed)
+{
+    private const int MaxDelayMilliseconds = 60;
+
+    private readonly Random _random = new(seed);
+    private readonly ConcurrentQueue<StorageRequest> _served = new();
+    private HeldRequest? _held;
+    private int _inFlight;
+
+    /// <summary>The objects, for a test's own requests.</summary>
+    public MemoryStore Objects { get; } = new(clock);
+
+    /// <summary>Whether it sorts a slash before all other characters, and keeps empty folders, as Data Lake Storage does.</summary>
+    public bool IsDataLake { get; init; }
+
+    /// <summary>The top folders that were ever written to.</summary>
+    public ConcurrentDictionary<(string Container, string Name), bool> Folders { get; } = new();
+
+    public StorageFaults Faults { get; set; } = new();
+
+    public bool IsIdle => Volatile.Read(ref _inFlight) == 0;
+
+    /// <summary>Holds one request, after so many that match have passed.</summary>
+    public HeldRequest Hold(Func<StorageRequest, bool> matches, int skipped = 0) => _held = new HeldRequest(matches, skipped);
+
+    /// <summary>The requests that it has served since the last call, in their order.</summary>
+    public List<StorageRequest> TakeRequests()
+    {
+        var taken = new List<StorageRequest>();
+        while (_served.TryDequeue(out var request)) taken.Add(request);
+        return taken;
+    }
+
+    public async Task<T> ServeAsync<T>(StorageRequest request, Func<Task<T>> apply, Func<T, long>? bytesOf)
+    {
+        Interlocked.Increment(ref _inFlight);
+        try
+        {
+            await (_held?.PassAsync(request) ?? Task.CompletedTask);
+            if (Draw() < Faults.Delayed) await Task.Delay(TimeSpan.FromMilliseconds(Draw() * MaxDelayMilliseconds));
+            if (Draw() < Faults.Failed) throw new StorageException($"503 for {request}") { IsUnavailable = true, MayHeal = true };
+            if (request.IsChange && Draw() < Faults.Repeated) await apply();
+            var response = await apply();
+            request = request with { Bytes = bytesOf?.Invoke(response) ?? 0 };
+            return response;
+        }
+        finally
+        {
+            _served.Enqueue(request);
+            Interlocked.Decrement(ref _inFlight);
+        }
+    }
+
+    private double Draw()
+    {
+        lock (_random) return _random.NextDouble();
+    }
+}

@@ -1,0 +1,131 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Text.Json;
+using Microsoft.DurableTask.Client;
+using Pipeline.Jobs;
+using Pipeline.Tests.Storage;
+
+namespace Pipeline.Tests.InProcess;
+
+/// <summary>
+/// Several instances of the app in the test's process, with one storage account, one task hub and one clock. Requests and activities go to
+/// random hosts. A seed decides the draws, but not the order of threads, so a run cannot be replayed exactly.
+/// </summary>
+internal sealed class TestCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan s_usualWait = TimeSpan.FromMilliseconds(700);
+    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_skip = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_longestLease = TimeSpan.FromSeconds(90);
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly Random _random;
+    private ImmutableList<ClusterHost> _hosts = [];
+
+    private TestCluster(int seed)
+    {
+        _random = new Random(seed);
+        Storage = new SimulatedStorage(Clock, seed) { IsDataLake = seed % 2 != 0 };
+        Hub = new SharedTaskHub(_folder.Path, seed);
+        Lake = Directory.CreateDirectory(_folder["lake"]).FullName;
+    }
+
+    public ClusterClock Clock { get; } = new();
+
+    public SimulatedStorage Storage { get; }
+
+    public SharedTaskHub Hub { get; }
+
+    /// <summary>The folder of the connection <c>lake</c>.</summary>
+    public string Lake { get; }
+
+    /// <summary>The hosts that are alive.</summary>
+    public IReadOnlyList<ClusterHost> Hosts => _hosts.FindAll(host => !host.IsKilled);
+
+    /// <summary>Starts a cluster. With an odd seed, its storage account is a Data Lake.</summary>
+    public static async Task<TestCluster> StartAsync(int seed, int hosts = 3)
+    {
+        var cluster = new TestCluster(seed);
+        for (var i = 0; i < hosts; i++) await cluster.AddHostAsync();
+        return cluster;
+    }
+
+    public ClusterHost AnyHost()
+    {
+        var alive = Hosts;
+        lock (_random) return alive[_random.Next(alive.Count)];
+    }
+
+    /// <summary>Kills the sender of a request, and starts a host with empty caches in its place.</summary>
+    public async Task RestartAsync(StorageRequest request)
+    {
+        await AddHostAsync();
+        await _hosts[request.Host].KillAsync();
+    }
+
+    /// <summary>Adds a user, and returns the key.</summary>
+    public async Task<string> AddUserAsync(string name, string role)
+    {
+        var user = await AnyHost().Get<UserKeys>().AddAsync(name, role, null, default);
+        ExpireCaches();
+        return user.Key;
+    }
+
+    /// <summary>Lets as much time pass as a host may use the users and grants that it has read.</summary>
+    public void ExpireCaches() => Clock.Advance(UserStore.KeptFor);
+
+    /// <summary>Waits for the end of the job that a response has accepted.</summary>
+    public async Task<JobView> WaitForJobAsync(HostResponse accepted)
+    {
+        Assert.True(accepted.Status == HttpStatusCode.Accepted, accepted.Body);
+        var id = JsonSerializer.Deserialize<JobAccepted>(accepted.Body, Responses.Json)!.Id;
+        await Hub.Client.WaitForInstanceCompletionAsync(id);
+        var job = await Poll.UntilAsync(() => AnyHost().SendAsync(HttpMethod.Get, $"jobs/{id}"), got => got.Status == HttpStatusCode.OK);
+        return JsonSerializer.Deserialize<JobView>(job.Body, Responses.Json)!;
+    }
+
+    /// <summary>Waits for work that may be waiting for the clock. Returns false if it still runs when every lease has expired.</summary>
+    public async Task<bool> TrySkipWaitsAsync(Task work)
+    {
+        await Task.WhenAny(work, Task.Delay(s_usualWait));
+        for (var skipped = TimeSpan.Zero; !work.IsCompleted && skipped < s_longestLease; skipped += s_skip)
+        {
+            Clock.Advance(s_skip);
+            await Task.WhenAny(work, Task.Delay(s_tick));
+        }
+
+        return work.IsCompleted;
+    }
+
+    /// <summary>The same until it has ended.</summary>
+    public async Task SkipWaitsAsync(Task work)
+    {
+        await Poll.UntilAsync(() => TrySkipWaitsAsync(work), hasEnded => hasEnded);
+        await work;
+    }
+
+    /// <summary>Ends all faults, and waits until no job runs and the leases of dead writers have expired.</summary>
+    public async Task SettleAsync()
+    {
+        Storage.Faults = new StorageFaults();
+        await Poll.ValueAsync(() => Storage.IsIdle, isIdle => isIdle);
+        var running = new OrchestrationQuery(Statuses: [OrchestrationRuntimeStatus.Pending, OrchestrationRuntimeStatus.Running]);
+        foreach (var job in await Hub.Client.GetAllInstancesAsync(running).ToListAsync())
+            await SkipWaitsAsync(Hub.Client.WaitForInstanceCompletionAsync(job.InstanceId));
+        Clock.Advance(s_longestLease);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Hub.DisposeAsync();
+        await Task.WhenAll(_hosts.Select(host => host.DisposeAsync().AsTask()));
+        _folder.Dispose();
+    }
+
+    private async Task AddHostAsync()
+    {
+        var host = new ClusterHost();
+        await host.StartAsync(this, _hosts.Count);
+        _hosts = _hosts.Add(host);
+    }
+}
