@@ -55,7 +55,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
         };
     }
 
-    async Task ITransactionalJobKind.EnsureFitsAsync(JobSpec spec, TransactionRecord record, TransactionMode mode, CancellationToken ct)
+    async Task ITransactionalJobKind.PrepareAsync(JobSpec spec, TransactionRecord record, TransactionMode mode, CancellationToken ct)
     {
         var (read, use) = (spec.Once(BatchSpec.Read), Use(spec, ""));
         var rules = new StagingRules(planner.Publisher, record);
@@ -63,6 +63,16 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
             ? rules.FindObstacle(read, use) is null
             : mode == read.Handler.TransactionMode && await rules.ModeOfAsync(read, use, ct) != TransactionMode.Outside;
         if (!fits) throw new SpecException("/query", $"This {read.Handler.CommandOf(read)} cannot be staged. Put it after the COMMIT.");
+        if (mode == TransactionMode.Outside) return;
+        try
+        {
+            record = await planner.Publisher.Tables.Transactions.RebaseAsync(record, ct);
+            TransactionScope.Current?.Keep(await new StagingRules(planner.Publisher, record).LockAsync(read, ct));
+        }
+        catch (StorageException e) when (!e.MayHeal)
+        {
+            throw new SpecException([SpecFault.From("/query", e)]);
+        }
     }
 
     private static IEnumerable<string> ViewSourcesOf(BatchSpec spec)

@@ -264,6 +264,16 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     {
         string[] target = spec is { Statement: not null, Output.Dataset: var written } ? [written] : [];
         await lowering.Datasets.Relations.ResolveAsync([.. spec.Tables.Select(table => table.Value.Name)], target, cancellationToken);
+        try
+        {
+            var read = spec.Tables.Where(table => !table.Value.IsPast && spec.Handler.ReadsRowsOf(table.Key));
+            await new StatementSnapshot(lowering.Datasets).EnsureAsync(read.Select(table => table.Value.Name), cancellationToken);
+        }
+        catch (StorageException e) when (lowering.IsForJob ? !e.MayHeal : !e.IsOutage)
+        {
+            faults.Add(SpecFault.From("/query", e));
+        }
+
         var tables = new List<OpenTable>();
         foreach (var (name, dataset) in spec.Tables)
         {

@@ -326,6 +326,7 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
 
     private void CheckSpelling(string container, string path)
     {
+        if (container == DatasetFolders.Container && IgnoresCase()) ExactNames.RemoveDeletedTwin(FolderOf(container), path);
         if (FindConflict(container, path) is not { } conflict) return;
         // Folders without files are no objects, so they take no name.
         if (!DurableFolder.TryRemoveEmptyTree(conflict.Entry)) throw conflict.ToException(container, path);

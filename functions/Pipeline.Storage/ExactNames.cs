@@ -67,6 +67,15 @@ internal static class ExactNames
         }
     }
 
+    /// <summary>Makes room for a path's dataset, if a deleted one has left its log under another spelling.</summary>
+    public static void RemoveDeletedTwin(string datasets, string path)
+    {
+        lock (s_creating)
+        {
+            if (FindConflict(datasets, path.Split('/')[0]) is { } conflict) DeltaLogWriter.RemoveIfVacant(conflict.Entry);
+        }
+    }
+
     private static bool IsCached(string folder, string name) =>
         s_listings.TryGet(folder, out var names) && names.GetValueOrDefault(name) == name;
 

@@ -14,6 +14,8 @@ internal sealed class CreateTableHandler(CreateStatement create) : RelationHandl
         new("CREATE OR REPLACE TABLE t AS FROM s", "Creates or replaces a table with the rows of a query.", Pages.Statements),
     ];
 
+    public override bool LocksTarget => _create.OrReplace;
+
     public override TransactionMode TransactionMode => _create.Timing is null ? TransactionMode.Stages : TransactionMode.Outside;
 
     public override string CommandOf(BatchSpec spec) => _create.OrReplace ? "CREATE OR REPLACE TABLE" : "CREATE TABLE";

@@ -28,6 +28,8 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
 
     protected override bool TakesOnlyLatestVersions => true;
 
+    public override bool LocksTarget => Statement.Action == CatalogAction.Truncate;
+
     public override TransactionMode TransactionMode =>
         Statement is { Action: CatalogAction.Optimize or CatalogAction.SetTiming } or { Purges: true } or { Stream: not null }
             ? TransactionMode.Outside : TransactionMode.Stages;

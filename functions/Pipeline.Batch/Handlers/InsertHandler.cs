@@ -16,7 +16,10 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
 
     protected override string Alias => _insert.Alias;
 
-    public override TransactionMode TransactionMode => _insert.Load is null ? TransactionMode.Stages : TransactionMode.Outside;
+    public override bool ReadsRowsOf(string table) =>
+        !NameScope.Same(_insert.Target, table) || SqlTokens.Mentions(_insert.Query.Text, SchemaNames.WithoutPrefix(table));
+
+    public override TransactionMode TransactionMode => TransactionMode.Stages;
 
     public override string CommandOf(BatchSpec spec) => _insert.Load is null ? "INSERT" : LoadClause.Keywords;
 

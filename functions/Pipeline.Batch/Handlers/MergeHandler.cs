@@ -17,6 +17,8 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
 
     protected override string Alias => _merge.Alias;
 
+    public override bool LocksTarget => _merge.Operation == "MERGE";
+
     public override TransactionMode TransactionMode => TransactionMode.Stages;
 
     public override string CommandOf(BatchSpec spec) => _merge.Operation;

@@ -20,6 +20,12 @@ internal abstract class StatementHandler
     /// <summary>How it runs in a transaction.</summary>
     public virtual TransactionMode TransactionMode => IsQuery ? TransactionMode.Reads : TransactionMode.Outside;
 
+    /// <summary>Whether its effect depends on rows that its target lacks, so that others may add none until its transaction ends.</summary>
+    public virtual bool LocksTarget => false;
+
+    /// <summary>Whether it may read the rows of one of the spec's tables.</summary>
+    public virtual bool ReadsRowsOf(string table) => true;
+
     /// <summary>The handler of a statement. To a job, EXPLAIN and SHOW TABLES are queries that DuckDB rejects.</summary>
     public static StatementHandler For(SqlStatement statement) => statement switch
     {

@@ -11,6 +11,8 @@ internal sealed class UpsertHandler(InsertStatement insert, ConflictClause confl
     public static IReadOnlyList<StatementForm> Forms =>
         [new("INSERT INTO t VALUES (1, 'a') ON CONFLICT DO NOTHING", "Skips or updates the rows whose key exists.", Pages.Statements)];
 
+    public override bool LocksTarget => true;
+
     public override TransactionMode TransactionMode => TransactionMode.Stages;
 
     protected override string Alias => _insert.Alias;

@@ -56,6 +56,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             ? await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken) : null;
         if (transaction is not null && !IsDescribe(request) && await transaction.TryControlAsync(input.Sql, policy, cancellationToken))
             return Responses.Ok(new JobResult([], [], 0, []));
+        if (transaction is not null && !IsDescribe(request)) await transaction.RebaseAsync(cancellationToken);
         transaction?.Enter();
         var dialect = new DialectTranslation(
             input, new NameResolver(catalog), new CatalogReader(catalog, queries, jobs),

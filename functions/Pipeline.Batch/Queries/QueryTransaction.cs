@@ -20,7 +20,7 @@ internal sealed class QueryTransaction : IDisposable
 
     private readonly HttpContext _context;
     private readonly BatchPublisher _publisher;
-    private readonly TransactionRecord _record;
+    private TransactionRecord _record;
     private TransactionScope? _scope;
 
     private QueryTransaction(HttpContext context, BatchPublisher publisher, TransactionRecord record) =>
@@ -64,6 +64,9 @@ internal sealed class QueryTransaction : IDisposable
         return running is not null;
     }
 
+    /// <inheritdoc cref="Transactions.RebaseAsync"/>
+    public async Task RebaseAsync(CancellationToken ct) => _record = await Transactions.RebaseAsync(_record, ct);
+
     /// <summary>Lets the calling asynchronous method see the staged commits.</summary>
     public void Enter() => _scope = IsNew ? null : TransactionScope.Enter(_record);
 
@@ -96,7 +99,7 @@ internal sealed class QueryTransaction : IDisposable
 
         var stages = mode == TransactionMode.Stages;
         var id = JobId.New(_publisher.Datasets.Time.GetUtcNow()) + TransactionScope.JobSuffix(_record.Id, stages);
-        await Transactions.StartJobAsync(_record, id, ct);
+        await Transactions.StartJobAsync(await rules.LockAsync(spec, ct), id, ct);
         try
         {
             var job = await submit(id);

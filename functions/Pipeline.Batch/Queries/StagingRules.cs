@@ -28,6 +28,10 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
         return canStage ? TransactionMode.Stages : TransactionMode.Outside;
     }
 
+    /// <summary>Records the version of a target that a statement locks, and returns the latest record.</summary>
+    public Task<TransactionRecord> LockAsync(BatchSpec spec, CancellationToken ct) =>
+        publisher.Tables.Transactions.AddReadsAsync(record, spec.Handler.LocksTarget ? [spec.Output!.Dataset] : [], ct);
+
     /// <summary>A name that the transaction has changed, and that a statement which is not staged needs; null for none.</summary>
     public string? FindObstacle(BatchSpec spec, DataUse use) =>
         record.Tables.Select(table => table.Name).FirstOrDefault(name => spec.Statement switch

@@ -109,10 +109,10 @@ internal sealed class CatalogCommands(
                 await Views.RunAsync(statement, view, ct);
                 return nothing;
             case { Statement.Renames: true }:
-                var renamed = await Rename.RenameAsync(
+                var version = await Rename.RenameAsync(
                     statement.Target, command.TableId!, statement.NewName!, id,
                     copy => timings!.CopyAsync(statement.Target, command.TableId!, copy, ct), ct);
-                return nothing with { Version = renamed.Version };
+                return nothing with { Version = version };
             default:
                 return await CommitAsync(command, id, ct);
         }

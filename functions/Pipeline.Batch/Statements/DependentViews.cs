@@ -8,6 +8,8 @@ namespace Pipeline.Batch;
 /// <param name="TableId">The id that it had when the statement was planned; null without a log.</param>
 internal sealed record DroppedRelation(string Name, string? TableId)
 {
+    private const int MaxCopies = 4;
+
     public static DroppedRelation Of(Relation relation) => new(relation.Name, relation.Table?.Metadata.Id);
 
     /// <summary>Deletes it. A late attempt must not delete what has been created under that name since.</summary>
@@ -17,13 +19,30 @@ internal sealed record DroppedRelation(string Name, string? TableId)
     /// <summary>The same, but it is retained for UNDROP. In a transaction, the COMMIT does that.</summary>
     public async Task DropAsync(DatasetCatalog datasets, TableCommitter tables, CancellationToken ct, Action? onHidden = null)
     {
-        var isRetained = !TransactionScope.IsStaging && Of(await datasets.Relations.FindOrUnreadableAsync(Name, ct)) == this;
-        var (retained, warnings) = isRetained ? await tables.RecycleBin.RetainAsync(Name, ct) : (null, []);
-        ReadWarnings.Add(warnings);
-        DeltaSnapshot? last = null;
-        await tables.DeleteAsync(Name, table => IsMeant(last = table), ct, onHidden);
-        if (last?.Metadata.Id == TableId && last?.Version > retained)
-            ReadWarnings.Add([$"'{Name}' was written while it was dropped. UNDROP brings it back without those writes."]);
+        for (var attempt = 1; ; attempt++)
+        {
+            var isRetained = !TransactionScope.IsStaging && Of(await datasets.Relations.FindOrUnreadableAsync(Name, ct)) == this;
+            var (retained, warnings) = isRetained ? await tables.RecycleBin.RetainAsync(Name, ct) : (null, []);
+            var wasWritten = false;
+            await tables.DeleteAsync(Name, table =>
+            {
+                wasWritten = table?.Metadata.Id == TableId && table?.Version > retained;
+                return IsMeant(table) && !wasWritten;
+            }, ct, onHidden);
+            if (!wasWritten)
+            {
+                ReadWarnings.Add(warnings);
+                return;
+            }
+
+            // UNDROP would bring the table back without those writes.
+            await tables.RecycleBin.DiscardAsync(Name, TableId!, retained!.Value, ct);
+            if (attempt < MaxCopies) continue;
+            throw new StorageException($"Write conflict: '{Name}' is being written, so it was not dropped. Stop its writers, or add PURGE.")
+            {
+                Code = ErrorCodes.WriteConflict,
+            };
+        }
     }
 
     private bool IsMeant(DeltaSnapshot? table) => table?.IsDeleted == true || table?.Metadata.Id == TableId;

@@ -37,7 +37,7 @@ internal sealed class RefreshPlanner(DatasetCatalog datasets, QueryPlanner queri
             Previous = stored?.Run,
             Version = view?.Version,
             ErasesHistory = await (stored?.Sources ?? []).ToAsyncEnumerable()
-                .AnyAsync(async (source, token) => await SourceChanges.WasErasedAsync(datasets.Log, source, token), ct),
+                .AnyAsync(async (source, token) => await SourceChanges.WasErasedAsync(datasets, source, token), ct),
         };
         resolved = InSeveralFiles(resolved with { Spec = resolved.Spec with { Query = analysis.Sql } }, analysis);
         return fullBecause is null ? await IncrementalAsync(resolved, refresh, analysis, changes, view!, ct) : (resolved, refresh);

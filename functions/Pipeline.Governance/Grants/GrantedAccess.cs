@@ -39,7 +39,7 @@ internal sealed class GrantedAccess(
         // A missing input may have been a view, which leaves no tombstone.
         foreach (var input in use.InputDatasets.Except(use.OutputDatasets).Where(name => check.Rules.HasGrants && !ConnectedName.Is(name)))
         {
-            if (!ObjectName.IsSegment(input) || !await documents.Store.ListAsync(DatasetFolders.Container, $"{input}/", ct).AnyAsync(ct))
+            if (!ObjectName.IsSegment(input) || !(await check.Graph.Relations.ProbeAsync(input, ct)).HasObjects)
                 return false;
         }
 

@@ -40,8 +40,12 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     public async Task<bool> HoldsDataAsync(string subject, CancellationToken cancellationToken)
     {
         var (container, name) = Split(subject);
+        var hasVacantLog = container == DatasetFolders.Container
+            && (await RelationProbe.ReadAsync(store, name, cancellationToken)).LogStart > 0;
         await foreach (var found in store.ListAsync(container, $"{name}/", cancellationToken))
         {
+            if (hasVacantLog && DeltaPath.IsInLogFolder(found.Path))
+                continue;
             if (found.Path != $"{name}/{ResidencyPolicy.FileName}" && found.Length > 0)
                 return true;
         }

@@ -53,7 +53,7 @@ internal sealed class Staleness(DatasetCatalog datasets)
         var time = table.CommittedAt;
         for (var version = table.Version; version >= Math.Max(0, table.Version - MaxCommits); version--)
         {
-            if (await datasets.Log.ReadCommitAsync(table.Dataset, version, ct) is not { } commit) break;
+            if (await datasets.Log.ReadCommitAsync(table, version, ct) is not { } commit) break;
             time = TimeOf(commit) ?? time;
             if (WritesRows(commit)) return time;
         }
@@ -78,7 +78,7 @@ internal sealed class Staleness(DatasetCatalog datasets)
         DateTimeOffset? changedAt = null;
         for (var version = read + 1; version <= table.Version && changedAt is null; version++)
         {
-            if (await datasets.Log.ReadCommitAsync(table.Dataset, version, ct) is not { } commit) return false;
+            if (await datasets.Log.ReadCommitAsync(table, version, ct) is not { } commit) return false;
             if (!commit.Exists(action => action.IsErased || action.Add?.DataChange == true || action.Remove?.DataChange == true)) continue;
             changedAt = TimeOf(commit);
             if (changedAt is null) return false;

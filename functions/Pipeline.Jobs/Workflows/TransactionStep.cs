@@ -79,9 +79,9 @@ internal sealed partial record TransactionStep(string Statement, ScriptBlock Blo
 /// <summary>A kind of job that can be a <see cref="TransactionStep"/>.</summary>
 internal interface ITransactionalJobKind
 {
-    /// <summary>Checks that a statement can run in a transaction as its step says.</summary>
+    /// <summary>Checks that a statement can run in a transaction as its step says, and lets it see the latest commits.</summary>
     /// <exception cref="SpecException">It cannot.</exception>
-    Task EnsureFitsAsync(JobSpec spec, TransactionRecord record, TransactionMode mode, CancellationToken ct);
+    Task PrepareAsync(JobSpec spec, TransactionRecord record, TransactionMode mode, CancellationToken ct);
 }
 
 /// <summary>Asks for the end of a script's transaction.</summary>

@@ -67,7 +67,7 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                     jobs.Read(JsonSerializer.SerializeToUtf8Bytes(job, StoredJson.Options)), token, isStep: true);
                 var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
                 attempt.Owner?.ToCaller().Enter();
-                if (staged is not null) await TransactionalKindOf(spec).EnsureFitsAsync(spec, record!, staged.Mode, token);
+                if (staged is not null) await TransactionalKindOf(spec).PrepareAsync(spec, record!, staged.Mode, token);
                 await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
                 return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name) { Priority = spec.Priority };
             }

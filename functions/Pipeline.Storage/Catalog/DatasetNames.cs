@@ -93,7 +93,7 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
     private static bool TakesName(string path)
     {
         var isInHiddenFolder = path.Split('/') is [_, var folder, _, ..] && DatasetFolders.IsHidden(folder);
-        return DeltaPath.IsOfLog(path) || !(isInHiddenFolder || DatasetFolders.IsTableFile(path));
+        return !(isInHiddenFolder || DatasetFolders.IsTableFile(path));
     }
 
     private static void EnsureNoOtherSpelling(string name, List<string> others)
@@ -112,7 +112,8 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
         var others = new List<string>();
         foreach (var other in folders.SelectMany(names => names).Order(StringComparer.Ordinal))
         {
-            if (other != name && other.Equals(name, StringComparison.OrdinalIgnoreCase) && await IsTakenByFilesAsync(other, ct))
+            if (other != name && other.Equals(name, StringComparison.OrdinalIgnoreCase)
+                && await new DatasetNames(store).ExistsAsync(other, ct))
                 others.Add(other);
         }
 

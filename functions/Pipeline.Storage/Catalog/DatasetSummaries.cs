@@ -105,7 +105,9 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
             return new DatasetSummary(name, dataset, await unloaded is not null);
         }
 
-        var (summary, isFiltered) = await ScanAsync(name, _store.ListAsync(DatasetFolders.Container, $"{name}/", ct));
+        var files = _store.ListAsync(DatasetFolders.Container, $"{name}/", ct);
+        if (relation is PlainFolder) files = files.Where(file => !DeltaPath.IsInLogFolder(file.Path));
+        var (summary, isFiltered) = await ScanAsync(name, files);
         return summary.Dataset is { } listed && isFiltered ? summary with { Dataset = await CountAsync(listed, ct) } : summary;
     }
 

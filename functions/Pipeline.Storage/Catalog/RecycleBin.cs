@@ -18,7 +18,7 @@ internal sealed record DroppedEntry(string Dataset, DateTimeOffset At, bool IsVi
 /// Retains dropped tables and views for UNDROP. Each is a dataset that no list shows, such as <c>pg_dropped_0123456789ab.orders</c>. So
 /// erasures, policies, new pseudonym keys and backups reach it as they reach any other. Each method may run twice.
 /// </summary>
-internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing listing, TimeProvider time, TimeSpan settlesFor)
+internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing listing, TimeProvider time)
 {
     private const string Prefix = "pg_dropped_";
     private const string NameIsTooLong = "UNDROP cannot bring back what has a name of more than 231 bytes.";
@@ -58,7 +58,7 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         if (relation.Table is not { } table) return (null, [$"UNDROP cannot bring back '{name}', because it has no readable log."]);
         string[] warnings = await FindLossAsync(table, ct) is { } loss ? [loss] : [];
         if (!TableCopy.IsPossible(table)) return (null, warnings);
-        var copy = await AddEntryAsync(name, $"{table.Metadata.Id}/{table.Version}", TableRules.CreatorOf(table), false, ct);
+        var copy = await AddEntryAsync(name, VersionOf(table.Metadata.Id, table.Version), TableRules.CreatorOf(table), false, ct);
         try
         {
             await CopyAsync(relation, copy, "DROP", ct);
@@ -71,6 +71,10 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
             return (null, isCopied ? warnings : [$"UNDROP cannot bring back '{name}', because some of its files are missing."]);
         }
     }
+
+    /// <summary>Deletes the copy of a version that was not dropped after all.</summary>
+    public Task DiscardAsync(string name, string tableId, long version, CancellationToken ct) =>
+        DeleteAsync(NameOf(name, VersionOf(tableId, version)), ct);
 
     /// <summary>The table or the view that was last dropped under a name, in any case; null if none is retained.</summary>
     public async Task<DroppedEntry?> FindAsync(string name, bool isView, CancellationToken ct)
@@ -121,6 +125,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     private static string NameOf(string name, string version) =>
         $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}/{version}")), 0, 6)}.{name}";
 
+    private static string VersionOf(string tableId, long version) => $"{tableId}/{version}";
+
     private static bool HasRoomFor(string name) => ObjectName.IsSegment(NameOf(name, ""));
 
     private static string EntryOf(string dataset) => $"{dataset}/_dropped.json";
@@ -165,7 +171,7 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
             throw TableRename.Taken(target);
         }
 
-        if (last is not null && !TableCopy.IsOf(last, run)) await _deletion.FinishAsync(last, settlesFor, ct);
+        if (last is not null) await _deletion.FinishAsync(last, ct);
         if (source.Table is { } table) await new TableCopy(datasets, table, target, run) { Operation = operation }.CopyAsync(ct);
         else if (!await ViewFiles.TryWriteAsync(_store, target, source.View!, replaces: false, ct)) throw TableRename.Taken(target);
     }
@@ -177,7 +183,7 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         DeltaSnapshot? marked = null;
         while (marked is null)
             marked = await _deletion.MarkAsync(dataset, await datasets.Log.FindLastAsync(dataset, ct), DeletionScope.Folder, ct);
-        await _deletion.RemoveAsync(marked, settlesFor, ct);
+        await _deletion.RemoveAsync(marked, ct);
         // No log has the files of a copy that was interrupted.
         var rest = await _store.ListAsync(Container, $"{dataset}/", ct).Where(one => DatasetFolders.IsTableFile(one.Path)).ToListAsync(ct);
         await Concurrent.ForEachAsync(rest, file => AttemptFiles.DeleteAsync(_store, dataset, file.Path, ct), ct);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 
 namespace Pipeline.Storage;
 
@@ -165,7 +166,8 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     private async Task<RelationProbe> ProbeObjectsAsync(string name, CancellationToken ct)
     {
-        var probe = await ProbeStoredAsync(name, ct);
+        var startedAt = Stopwatch.GetTimestamp();
+        var probe = await ProbeStoredAsync(name, ct) with { StartedAt = startedAt };
         var effect = TransactionScope.Current is null ? StagedEffect.Changes : await log.Staged.EffectOnAsync(name, ct);
         if (effect == StagedEffect.Changes || log.IgnoresTransactions) return probe;
         var staged = new ObjectInfo(DatasetFolders.Container, ViewFiles.PathOf(name), 0, "", default);
@@ -174,7 +176,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     private async Task<RelationProbe> ProbeStoredAsync(string name, CancellationToken ct)
     {
-        if (await log.ProbeAsync(name, ct) is not { } cached) return await RelationProbe.ReadAsync(store, name, ct);
+        if (await log.ProbeAsync(name, ct) is not { } cached) return await ProbeUncachedAsync(name, ct);
         if (!cached.Snapshot.IsDeleted && !TableLocks.IsLock(cached.Snapshot)) return RelationProbe.Of(cached);
 
         // A view has a log while a transaction changes it.
@@ -182,6 +184,15 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
         var isVacant = view is null && cached.Next is null && NameReservations.HolderOf(cached.Snapshot) is { } holder
             && await log.Transactions.FindAsync(holder, ct) is { State: not TransactionState.Committed };
         return RelationProbe.Of(cached) with { ViewFile = view, IsVacant = isVacant };
+    }
+
+    private async Task<RelationProbe> ProbeUncachedAsync(string name, CancellationToken ct)
+    {
+        var vacant = log.VacantNames.TryGet(name, out _) ? await RelationProbe.ReadVacantAsync(store, name, ct) : null;
+        var probe = vacant ?? await RelationProbe.ReadAsync(store, name, ct);
+        if (probe.LogStart > 0) log.VacantNames.AddOrUpdate(name, true);
+        else log.VacantNames.TryRemove(name);
+        return probe;
     }
 
     private async Task<Relation> ReadAsync(string name, CancellationToken ct)
@@ -193,10 +204,10 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
         if (last is { IsStaged: true })
             return StagedViews.Of(last.Metadata) is { } staged ? new StoredDefinition(name, staged) : new MissingRelation(name);
         // A view that is being dropped has a log that says so, and exists until its file is gone.
-        if ((last is not null || probe.ViewFile is not null) && await ViewFiles.FindAsync(store, name, ct) is { } view)
+        if ((probe.HasLog || probe.ViewFile is not null) && await ViewFiles.FindAsync(store, name, ct) is { } view)
             return new StoredDefinition(name, view);
         // A transaction may just have put a table in the place of a view.
-        if ((last is not null || probe.ViewFile is not null) && await log.FindAsync(name, ct) is { } table) return Relation.Of(table);
+        if ((probe.HasLog || probe.ViewFile is not null) && await log.FindAsync(name, ct) is { } table) return Relation.Of(table);
         return last is null && probe.HasObjects ? new PlainFolder(name) : new MissingRelation(name);
     }
 

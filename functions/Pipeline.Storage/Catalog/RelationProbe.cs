@@ -1,9 +1,9 @@
 namespace Pipeline.Storage;
 
-/// <summary>Which objects a name has. Finding that takes one round of concurrent requests, and reads no content.</summary>
-/// <param name="HasLog">Whether it has a Delta log.</param>
+/// <summary>Which objects a name has. Finding that reads no content, and takes one round of requests on a warm instance.</summary>
+/// <param name="HasLog">Whether it has a Delta log that is not <see cref="LogFolder.IsVacant">vacant</see>.</param>
 /// <param name="ViewFile">The file of a plain view, a source or a sink; null for none.</param>
-/// <param name="HasObjects">Whether anything is in its folder.</param>
+/// <param name="HasObjects">Whether its folder has more than a vacant log.</param>
 internal sealed record RelationProbe(bool HasLog, ObjectInfo? ViewFile, bool HasObjects)
 {
     /// <summary>For a table that this instance has cached, whether it has newer commits.</summary>
@@ -11,6 +11,12 @@ internal sealed record RelationProbe(bool HasLog, ObjectInfo? ViewFile, bool Has
 
     /// <summary>Whether the name is known to be free although it has a log, because of a transaction.</summary>
     public bool IsVacant { get; init; }
+
+    /// <summary>Without a log, the entry at which a new table begins.</summary>
+    public long? LogStart { get; private init; }
+
+    /// <summary>A <see cref="System.Diagnostics.Stopwatch"/> timestamp from before its requests.</summary>
+    public long StartedAt { get; init; }
 
     /// <summary>Identifies the version of a table or a view; null if only reading it would tell.</summary>
     public string? Version => HasLog ? Cached?.Version : ViewFile?.ETag;
@@ -23,6 +29,22 @@ internal sealed record RelationProbe(bool HasLog, ObjectInfo? ViewFile, bool Has
         var viewFile = store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
         var hasLog = store.HasObjectsAsync(DatasetFolders.Container, $"{name}/{DeltaPath.Log}/", ct);
         await Task.WhenAll(hasObjects, viewFile, hasLog);
-        return new RelationProbe(await hasLog, await viewFile, await hasObjects || await hasLog);
+        if (!await hasLog) return new RelationProbe(HasLog: false, await viewFile, await hasObjects) { LogStart = 0 };
+
+        var mayBeVacant = await DeltaLogListing.StartAsync(store, name, ct) is > 0 and var start
+            && await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(name, start), ct) is null
+            && await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(name, start - 1), ct) is not null;
+        return (mayBeVacant ? await ReadVacantAsync(store, name, ct) : null) ?? new(HasLog: true, await viewFile, HasObjects: true);
+    }
+
+    /// <summary>The probe of a name whose log is vacant; null if it is not.</summary>
+    public static async Task<RelationProbe?> ReadVacantAsync(IObjectStore store, string name, CancellationToken ct)
+    {
+        var listing = DeltaLogListing.AllAsync(store, name, ct);
+        var viewFile = store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
+        var hasObjects = store.ListAsync(DatasetFolders.Container, $"{name}/", ct)
+            .AnyAsync(file => !DeltaPath.IsInLogFolder(file.Path), ct).AsTask();
+        await Task.WhenAll(listing, viewFile, hasObjects);
+        return await listing is { IsVacant: true } log ? new(HasLog: false, await viewFile, await hasObjects) { LogStart = log.Start } : null;
     }
 }

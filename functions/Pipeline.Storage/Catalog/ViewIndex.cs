@@ -55,6 +55,12 @@ internal sealed class ViewIndex(IObjectStore store)
         await store.DeleteAsync(Container, ViewMarker(name), ct);
     }
 
+    /// <summary>The same if it has had a view. The marker of a table stays with its vacant log, so that lists still skip the name.</summary>
+    public async Task RemoveViewAsync(string name, CancellationToken ct)
+    {
+        if (await store.FindAsync(Container, ViewMarker(name), ct) is not null) await RemoveAsync(name, ct);
+    }
+
     private static string TableMarker(string name) => $"table-{Hash(name)}";
 
     private static string ViewMarker(string name) => $"view-{Hash(name)}";

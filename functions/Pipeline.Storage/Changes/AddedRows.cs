@@ -23,6 +23,10 @@ internal static class AddedRows
     /// <summary>Marks a file whose rows may be those that it replaces.</summary>
     public static DeltaAdd AsRestatement(DeltaAdd file) => Tagged(file, Restates, "true");
 
+    /// <summary>A file without either mark.</summary>
+    public static DeltaAdd AsNew(DeltaAdd file) =>
+        file with { Tags = file.Tags?.Where(tag => tag.Key is not (RewriteOf or Restates)).ToDictionary() };
+
     /// <summary>Gives a copy the mark of its original.</summary>
     public static DeltaAdd Like(DeltaAdd copy, DeltaAdd original) =>
         SourceOf(original) is { } id ? Tagged(copy, RewriteOf, id) : IsRestatement(original) ? AsRestatement(copy) : copy;
@@ -50,7 +54,7 @@ internal static class AddedRows
         var files = new Dictionary<string, DeltaAdd>(StringComparer.Ordinal);
         for (var next = version + 1; next <= table.Version; next++)
         {
-            var commit = await log.ReadCommitAsync(table.Dataset, next, ct)
+            var commit = await log.ReadCommitAsync(table, next, ct)
                 ?? throw new UntrackedRowsException($"version {next} is older than its retention period");
             Apply(files, commit, next, mayRepeat);
         }

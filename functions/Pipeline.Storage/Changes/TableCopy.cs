@@ -15,18 +15,20 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     private const string Container = DatasetFolders.Container;
 
     private readonly IObjectStore _store = datasets.Store;
-    private readonly DeltaTransaction _mark = new() { AppId = AppId + run, Version = table.Version };
 
-    /// <inheritdoc cref="RenamedLog.Operation"/>
+    /// <summary>The name of the copy's commit in its history.</summary>
     public string Operation { get; init; } = "CLONE";
 
-    private RenamedLog Log => field ??= new(_store, datasets.Log, table, name, _mark) { Operation = Operation };
+    public LogCopy Log { get; } = new(datasets.Log, table, name, run);
+
+    /// <summary>The action by which <see cref="IsOf"/> knows a run's copy of a version.</summary>
+    public static DeltaAction MarkOf(string run, long version) => new() { Txn = new() { AppId = AppId + run, Version = version } };
 
     /// <summary>Whether a copy would have all that a table's log has.</summary>
     public static bool IsPossible(DeltaSnapshot table) =>
         TableRules.IsMaintained(table) && table.Files.Values.All(file => file.DeletionVector is null);
 
-    /// <summary>Whether a version was written by a run's copy, which may not be complete.</summary>
+    /// <summary>Whether a version was written by a run's copy.</summary>
     public static bool IsOf([NotNullWhen(true)] DeltaSnapshot? copy, string run) => copy?.Transactions.ContainsKey(AppId + run) == true;
 
     /// <summary>A file in a table's folder that a copy would not have; null if there is none.</summary>
@@ -50,24 +52,37 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     /// <exception cref="StorageException">The name is taken.</exception>
     public async Task<DeltaSnapshot> CopyAsync(CancellationToken ct)
     {
+        // If anybody uses the name from now on, the commit finds its entry taken.
+        var start = await DeltaLogListing.StartAsync(_store, name, ct);
         await CopyFilesAsync(ct);
         await CopyCountersAsync(ct);
-        foreach (var setting in await SettingsOfAsync(_store, table.Dataset, ct))
-            await ObjectCopies.StreamAsync(_store, Container, $"{table.Dataset}/{setting}", $"{name}/{setting}", ct);
-        if (ViewIndex.IsView(table.Metadata)) await new ViewIndex(_store).AddViewAsync(name, ct);
-        else await new ViewIndex(_store).AddTableAsync(name, ct);
-        if (!await datasets.Names.CreateAsync(name, () => Log.TryClaimAsync(ct), ct)) throw TableRename.Taken(name);
-        return await Log.WriteAsync(ct);
+        await CopySettingsAsync(ct);
+        await IndexAsync(ct);
+        var info = datasets.Log.InfoOf(table, Operation) with { UserName = (await AccessContext.FindUserAsync(ct))?.Name };
+        List<DeltaAction> created = [.. Log.Latest(), MarkOf(run, table.Version)];
+        var copy = await datasets.Names.CreateAsync(name, async () =>
+        {
+            await Log.WriteHistoryAsync(info, created, ct);
+            List<DeltaAction> actions = [.. created.Where(action => action.MetaData is null), .. Log.Attach(info, created)];
+            return await datasets.Log.TryWriteAsync(name, null, info, actions, ct, start) ?? await datasets.Log.FindAsync(name, ct);
+        }, ct);
+        return IsOf(copy, run) ? copy : throw TableRename.Taken(name);
     }
 
     /// <summary>Copies the files of the latest version, and returns the actions that make a new table of them.</summary>
     public async Task<List<DeltaAction>> CopyLatestAsync(CancellationToken ct)
     {
-        var files = table.Files.Values.Select(file => file with { Tags = null, DataChange = true }).ToList();
-        await Concurrent.ForEachAsync(files, file => CopyAsync(file, ct), ct);
+        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(file, ct), ct);
         await CopyCountersAsync(ct);
-        var added = files.Select(file => new DeltaAction { Add = file with { Path = Log.PathOf(file.Path) } });
-        return [new() { Protocol = table.Protocol }, new() { MetaData = Log.NewMetadata() }, .. added];
+        await IndexAsync(ct);
+        // To the incremental readers of a table that it replaces, all its rows are new.
+        return Log.Latest().ConvertAll(action => action.Add is { } file ? new DeltaAction { Add = AddedRows.AsNew(file) } : action);
+    }
+
+    public async Task CopySettingsAsync(CancellationToken ct)
+    {
+        foreach (var setting in await SettingsOfAsync(_store, table.Dataset, ct))
+            await ObjectCopies.StreamAsync(_store, Container, $"{table.Dataset}/{setting}", $"{name}/{setting}", ct);
     }
 
     /// <summary>Copies the files of all versions that are retained.</summary>
@@ -80,12 +95,8 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         await Concurrent.ForEachAsync(removed, file => CopyIfRetainedAsync(file, ct), ct);
     }
 
-    /// <summary>Puts the table's versions before the reservation of the new name, which goes on hiding them.</summary>
-    public async Task WriteHistoryAsync(DeltaSnapshot reservation, CancellationToken ct)
-    {
-        await new RenamedLog(_store, datasets.Log, table, name, _mark) { Reservation = reservation.Metadata }.WriteHiddenAsync(ct);
-        datasets.Log.Forget(name);
-    }
+    private Task IndexAsync(CancellationToken ct) => ViewIndex.IsView(table.Metadata)
+        ? new ViewIndex(_store).AddViewAsync(name, ct) : new ViewIndex(_store).AddTableAsync(name, ct);
 
     private async Task CopyCountersAsync(CancellationToken ct)
     {

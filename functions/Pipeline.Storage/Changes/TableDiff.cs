@@ -18,7 +18,7 @@ internal sealed record TableDiff(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<De
     {
         var actions = new List<DeltaAction>();
         for (var version = from + 1; version <= to; version++)
-            actions.AddRange(await log.ReadCommitAsync(table.Dataset, version, ct) ?? throw Expired());
+            actions.AddRange(await log.ReadCommitAsync(table, version, ct) ?? throw Expired());
         if (actions.Exists(action => action.IsErased))
             throw new UntrackedRowsException("an erasure or pseudonymisation has removed its history");
         if (actions.Exists(action => action.MetaData is { } other && !IsSameSchema(other, table.Metadata)))

@@ -1,11 +1,16 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Pipeline.Storage;
 
 /// <summary>
-/// Renames a table. A table is a folder, so its files and its log are copied, and the old one is deleted. The rows keep their origins,
-/// writers their positions, and versions their numbers. It may run twice.
+/// Renames a table outside BEGIN, as a transaction of one statement. A table is a folder, so its files and its log are copied, and the old
+/// one is deleted. The rows keep their origins, writers their positions, and versions their numbers. It may run twice.
 /// </summary>
 internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, TableCommitter tables)
 {
+    private const int PrefixLength = 8;
+
     /// <summary>Checks that nothing would be lost.</summary>
     /// <exception cref="StorageException">The table cannot be renamed, or the name is taken.</exception>
     public async Task CheckAsync(DeltaSnapshot table, string name, CancellationToken ct)
@@ -22,7 +27,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             new($"Cannot rename dataset '{table.Dataset}': {obstacle}. Copy its rows with CREATE TABLE … AS instead.");
     }
 
-    /// <summary>Renames a table, and returns the new one.</summary>
+    /// <summary>Renames a table, and returns its new version.</summary>
     /// <param name="dataset">The table.</param>
     /// <param name="tableId">Its id when the statement was planned.</param>
     /// <param name="name">Its new name.</param>
@@ -30,42 +35,86 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     /// <param name="onCopied">Gets the new table before the old one is deleted.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <exception cref="StorageException">Somebody wrote to it meanwhile; it then keeps its name.</exception>
-    public async Task<DeltaSnapshot> RenameAsync(
+    public async Task<long> RenameAsync(
         string dataset, string tableId, string name, string run, Func<DeltaSnapshot, Task> onCopied, CancellationToken ct)
     {
-        var copy = await datasets.Log.FindAsync(name, ct);
-        if (!TableCopy.IsOf(copy, run))
+        var resumed = await EndEarlierAttemptsAsync(run, ct);
+        if (await datasets.Log.FindAsync(name, ct) is var earlier && TableCopy.IsOf(earlier, run))
+        {
+            await RemoveOldAsync(dataset, tableId, earlier, run, ct);
+            return earlier.Version;
+        }
+
+        var id = resumed?.Id ?? PrefixOf(run) + TransactionScope.NewId()[PrefixLength..];
+        try
         {
             var table = await datasets.Log.FindAsync(dataset, ct);
-            copy = await CopyAsync(table?.Metadata.Id == tableId ? table : throw Changed(dataset), name, run, ct);
+            if (table?.Metadata.Id != tableId) throw Changed(dataset);
+            if (resumed is null) await CheckAsync(table, name, ct);
+            var record = resumed ?? new TransactionRecord(id, (await AccessContext.FindUserAsync(ct))?.Name);
+            record = await StageAsync(await tables.Transactions.StartJobAsync(record, run, ct), table, name, onCopied, ct);
+            ReadWarnings.Add((await tables.Transactions.CommitAsync(record, ct)).Warnings);
+            CommitTracker.MarkCommitted();
+            return record.Find(dataset)!.Version + 1;
         }
-
-        await onCopied(copy);
-        var copied = copy.Transactions[TableCopy.AppId + run].Version;
-        await tables.DeleteAsync(
-            dataset, old => old?.IsDeleted == true || (old?.Metadata.Id == tableId && old.Version == copied), ct,
-            CommitTracker.MarkCommitted);
-        if ((await datasets.Log.FindAsync(dataset, ct))?.Metadata.Id != tableId) return copy;
-        await tables.DeleteAsync(name, mine => mine?.Metadata.Id == copy.Metadata.Id && mine.Version == copied + 1, ct);
-        throw Changed(dataset);
+        catch (StorageException e) when (!e.MayHeal || e is ObjectNotFoundException)
+        {
+            await tables.Transactions.AbortAsync(id, hasNoCommit: true, ct);
+            // Another attempt may have committed it.
+            if (await datasets.Log.FindAsync(name, ct) is var other && TableCopy.IsOf(other, run)) return other.Version;
+            if (e.Code == ErrorCodes.WriteConflict) throw other is null ? Changed(dataset) : Taken(name);
+            throw;
+        }
     }
 
-    private async Task<DeltaSnapshot> CopyAsync(DeltaSnapshot table, string name, string run, CancellationToken ct)
+    // Each attempt that starts over has a transaction of its own, so that a late cleanup cannot delete the copies of the next.
+    private static string PrefixOf(string run) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(run)))[..PrefixLength];
+
+    // Returns the transaction that this attempt can continue; null for none.
+    private async Task<TransactionRecord?> EndEarlierAttemptsAsync(string run, CancellationToken ct)
     {
-        // An earlier attempt holds the name already.
-        var held = await datasets.Log.FindLastAsync(name, ct);
-        if (!TableCopy.IsOf(held, run))
+        foreach (var id in await datasets.Log.Transactions.ListByPrefixAsync(PrefixOf(run), ct))
         {
-            await CheckAsync(table, name, ct);
-            if (held?.IsDeleted == true) await tables.FinishDeletionAsync(held, ct);
-        }
-        else if (held.Transactions[TableCopy.AppId + run].Version != table.Version)
-        {
-            throw Changed(table.Dataset);
+            if (await datasets.Log.Transactions.FindAsync(id, ct) is not { } record || record.RunningJob != run) continue;
+            if (record.State == TransactionState.Open) return record;
+            await tables.Transactions.AbortAsync(id, hasNoCommit: false, ct);
         }
 
-        await datasets.Access.BeforeRenameAsync(table.Dataset, name, ct);
-        return await new TableCopy(datasets, table, name, run).CopyAsync(ct);
+        return null;
+    }
+
+    private async Task<TransactionRecord> StageAsync(
+        TransactionRecord record, DeltaSnapshot table, string name, Func<DeltaSnapshot, Task> onCopied, CancellationToken ct)
+    {
+        DeltaSnapshot copy;
+        using (TransactionScope.EnterStatement(record))
+        {
+            await tables.Transactions.Relations.RenameAsync(table.Dataset, name, ct, TableCopy.MarkOf(record.RunningJob!, table.Version));
+            record = await datasets.Log.Staged.RunningAsync(ct);
+            copy = await datasets.Log.FindAsync(name, ct) ?? throw Changed(table.Dataset);
+        }
+
+        if (record.Find(table.Dataset)!.Id != table.Metadata.Id) throw Changed(table.Dataset);
+        await new TableCopy(datasets, table, name, record.Id).CopySettingsAsync(ct);
+        await onCopied(copy);
+        var pseudonyms = await StagedLog.PseudonymsOfAsync(store, name, ct);
+        return record with { Tables = [.. record.Tables.Select(own => own.Name == name ? own with { Pseudonyms = pseudonyms } : own)] };
+    }
+
+    // An earlier attempt has published the new table. Up to version 1.4, it did that before it marked the old one.
+    private async Task RemoveOldAsync(string dataset, string tableId, DeltaSnapshot copy, string run, CancellationToken ct)
+    {
+        var old = await datasets.Log.FindLastAsync(dataset, ct);
+        var copied = copy.Transactions[TableCopy.AppId + run].Version;
+        if (old?.Metadata.Id == tableId
+            && !await tables.DeleteAsync(dataset, last => last?.Metadata.Id == tableId && last.Version == copied, ct))
+        {
+            await tables.DeleteAsync(copy.Dataset, mine => mine?.Metadata.Id == copy.Metadata.Id && mine.Version == copied + 1, ct);
+            throw Changed(dataset);
+        }
+
+        CommitTracker.MarkCommitted();
+        if (old is { IsDeleted: true } && NameReservations.HolderOf(old) is null) await tables.Deletion.FinishAsync(old, ct);
     }
 
     /// <summary>The error for a new name that is in use.</summary>

@@ -31,14 +31,14 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     public async Task<IReadOnlyList<DatasetVersionView>> HistoryAsync(string name, int top, CancellationToken ct)
     {
         ObjectName.CheckSegment(name);
-        if ((await Relations.FindAsync(name, ct)).Table is null)
+        if ((await Relations.FindAsync(name, ct)).Table is not { } table)
         {
             await FindAsync(name, ct);
             return [];
         }
 
         var versions = new List<DatasetVersionView>();
-        await foreach (var (version, at, actions) in listing.Log.HistoryAsync(name, ct))
+        await foreach (var (version, at, actions) in listing.Log.HistoryAsync(table, ct))
         {
             versions.Add(new DatasetVersionView(
                 version, at, actions.Select(a => a.CommitInfo?.Operation).FirstOrDefault(o => o is not null) ?? "", actions.Count(a => a.Add is not null), actions.Count(a => a.Remove is not null),

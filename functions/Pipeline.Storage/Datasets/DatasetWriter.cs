@@ -344,14 +344,15 @@ public sealed class DatasetWriter(
         using var folder = TaskFolder.Create();
         await using var file = await CopyAsync(content, folder, target, ct);
         file.Position = 0;
-        var isHint = DeltaPath.Parse(target) is null && target.EndsWith("_last_checkpoint", StringComparison.Ordinal);
         if (await IsProtectedAsync(dataset, ct)) throw await RejectLogAsync(dataset, ct);
+        // An uploaded log has its own numbers. One that has a start marker itself sends that after its entries.
+        if (DeltaPath.IsInLogFolder(target)) await tables.Deletion.RemoveVacantLogAsync(dataset, minAge: null, ct);
         try
         {
-            var written = await StoreAsync(target, file, isHint ? WriteCondition.None : WriteCondition.IfAbsent, ct);
+            var written = await catalog.Names.CreateAsync(dataset, () => listing.Log.Writer.UploadAsync(dataset, target, file, ct), ct);
             listing.Log.Forget(dataset);
             if (!await IsProtectedAsync(dataset, ct)) return written;
-            await store.DeleteAsync(DatasetFolders.Container, target, CancellationToken.None);
+            await listing.Log.Writer.DeleteAsync(target, CancellationToken.None);
             listing.Log.Forget(dataset);
             throw await RejectLogAsync(dataset, ct);
         }

@@ -11,4 +11,7 @@ internal enum DeletionScope
 
     /// <summary>Only the log and the data files that it names.</summary>
     Log,
+
+    /// <summary>Only the content of the log: the rest is gone already.</summary>
+    Entries,
 }

@@ -93,6 +93,10 @@ internal sealed record DeltaProtocol
     public IReadOnlyList<string>? ReaderFeatures { get; init; }
 
     public IReadOnlyList<string>? WriterFeatures { get; init; }
+
+    /// <summary>A protocol that other engines reject, because they do not know a feature.</summary>
+    public static DeltaProtocol Requiring(string feature) =>
+        new() { MinReaderVersion = 3, MinWriterVersion = 7, ReaderFeatures = [feature], WriterFeatures = [feature] };
 }
 
 /// <summary>The table's schema and settings.</summary>

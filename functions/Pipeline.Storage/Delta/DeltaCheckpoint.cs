@@ -22,26 +22,6 @@ internal static class DeltaCheckpoint
         await ReadParquetAsync(store, dataset, [.. sidecars.Select(s => $"{dataset}/{DeltaPath.Log}/_sidecars/{s[(s.LastIndexOf('/') + 1)..]}")], state, [], ct);
     }
 
-    /// <summary>Writes a checkpoint of a snapshot into its log, and returns its path.</summary>
-    public static async Task<string> StoreAsync(
-        IObjectStore store, DeltaSnapshot table, IReadOnlyList<DeltaRemove> removed, CancellationToken ct)
-    {
-        using var folder = TaskFolder.Create();
-        var (local, path) = (folder.File("checkpoint.parquet"), DeltaPath.Checkpoint(table.Dataset, table.Version));
-        await WriteAsync(table, removed, local, folder, ct);
-        await using var content = PortableFile.OpenRead(local);
-        await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
-        return path;
-    }
-
-    /// <summary>Names the checkpoint of a snapshot, which has so many tombstones, as the last one.</summary>
-    public static async Task WriteHintAsync(IObjectStore store, DeltaSnapshot table, int removed, CancellationToken ct)
-    {
-        var size = 2 + table.Transactions.Count + table.Files.Count + removed;
-        using var hint = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(new { version = table.Version, size }));
-        await store.WriteAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(table.Dataset), hint, WriteCondition.None, ct);
-    }
-
     /// <summary>Writes a checkpoint of a snapshot to a local file: one row an action.</summary>
     public static async Task WriteAsync(DeltaSnapshot snapshot, IEnumerable<DeltaRemove> removed, string local, TaskFolder folder, CancellationToken ct)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using BitFaster.Caching.Lru;
 using Microsoft.Extensions.Caching.Memory;
 
 namespace Pipeline.Storage;
@@ -7,10 +8,9 @@ namespace Pipeline.Storage;
 /// Reads the logs of Delta tables, and adds versions to them. A version is one object that is created if absent: of several writers one
 /// succeeds, and readers see all of a commit or none of it.
 /// </summary>
-internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposable
+internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : IDisposable
 {
     private const int Attempts = 5;
-    private const int ParallelCommits = 16;
 
     // A cached version that is further behind than this is caught up from a checkpoint, if there is one as far ahead again.
     private const int MaxSingleCommits = 16;
@@ -25,6 +25,11 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
 
     /// <summary>Whether it reads logs as they are stored, without staged commits and without completing a transaction.</summary>
     public bool IgnoresTransactions { get; init; }
+
+    /// <summary>The names whose logs were vacant at the last probe. It only decides which requests the next probe begins with.</summary>
+    public ConcurrentLru<string, bool> VacantNames { get; } = new(capacity: 10_000);
+
+    public DeltaLogWriter Writer { get; } = new(store);
 
     public TransactionStore Transactions { get; } = new(store, time);
 
@@ -46,8 +51,8 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     public async Task<LogProbe?> ProbeAsync(string dataset, CancellationToken ct)
     {
         if (!_cache.TryGetValue(dataset, out Known? known)) return null;
-        var last = FindCommitAsync(dataset, known!.Snapshot.Version, ct);
-        var next = FindCommitAsync(dataset, known.Snapshot.Version + 1, ct);
+        var last = FindEntryAsync(dataset, known!.Snapshot.Entry, ct);
+        var next = FindEntryAsync(dataset, known.Snapshot.Entry + 1, ct);
         await Task.WhenAll(last, next);
         if ((await last)?.ETag == known.ETag) return new LogProbe(known.Snapshot, known.ETag, await next);
         Purge(dataset);
@@ -87,7 +92,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
             // What came after it was erased meanwhile: a checkpoint has it all.
         }
 
-        return await LoadAsync(dataset, long.MaxValue, ct);
+        return await LoadAsync(() => LoadLatestAsync(dataset, ct));
     }
 
     /// <summary>Whether a dataset is still the table that was seen, and not deleted since, or made again under its name.</summary>
@@ -95,147 +100,8 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     {
         if (seen.IsStaged) return true; // The transaction's COMMIT checks that.
         var probe = await ProbeAsync(seen.Dataset, ct);
-        if (probe?.Snapshot.Version != seen.Version && await FindCommitAsync(seen.Dataset, seen.Version, ct) is null) return false;
+        if (probe?.Snapshot.Entry != seen.Entry && await FindEntryAsync(seen.Dataset, seen.Entry, ct) is null) return false;
         return (await ReadHeadAsync(seen.Dataset, probe, ct))?.Metadata.Id == seen.Metadata.Id;
-    }
-
-    /// <summary>A table as it was.</summary>
-    /// <param name="latest">Its latest version.</param>
-    /// <param name="wanted">The version, or the time.</param>
-    /// <param name="ct">Stops the reading.</param>
-    /// <exception cref="DeltaException">There is no such version, or no longer.</exception>
-    public async Task<DeltaSnapshot> ReadAsync(DeltaSnapshot latest, DatasetVersion wanted, CancellationToken ct)
-    {
-        // Time travel finds only committed versions.
-        if (latest.IsStaged) latest = await FindHeadAsync(latest.Dataset, ct) ?? throw TransactionStore.Conflict(latest.Dataset);
-        var log = await ListAsync(latest.Dataset, ct);
-        var first = await FirstVersionAsync(log, ct);
-        var number = wanted.Number ?? await VersionAtAsync(latest, first, wanted.AsOf!.Value, ct);
-        if (number == latest.Version) return latest;
-        var reason = number > latest.Version ? $"version {number} does not exist yet"
-            : wanted.AsOf is { } at && number < first ? $"no version as of {at:u} is retained"
-            : $"version {number} is no longer retained";
-        if (number >= first && number < latest.Version && !log.Any(f => f.File.Version == number))
-            throw new DeltaException(latest.Dataset, $"version {number} is missing from its log", "Restore its commit from a backup.");
-        return number >= first && number < latest.Version && await LoadAsync(latest.Dataset, number, ct) is { } found
-            && found.Version == number
-            ? found
-            : throw new DeltaException(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
-    }
-
-    /// <summary>The earliest version that can be read.</summary>
-    public async Task<long> FirstVersionAsync(string dataset, CancellationToken ct) =>
-        await FirstVersionAsync(await ListAsync(dataset, ct), ct);
-
-    private async Task<long> FirstVersionAsync(IReadOnlyList<(DeltaLogFile File, ObjectInfo Info)> log, CancellationToken ct)
-    {
-        var beginning = log.FirstOrDefault(f => f.File is { IsCheckpoint: false, Version: 0 }).File;
-        return beginning is not null && !await IsErasedAsync(beginning, ct) ? 0
-            : log.Where(f => f.File.IsCheckpoint).Min(f => f.File.Version);
-    }
-
-    /// <summary>The actions of the commits after a version, up to a snapshot; null if one of them is no longer retained.</summary>
-    public async Task<IReadOnlyList<DeltaAction>?> ActionsSinceAsync(DeltaSnapshot table, long version, CancellationToken ct)
-    {
-        var actions = new List<DeltaAction>();
-        for (var next = version + 1; next <= table.Version; next++)
-        {
-            if (await ReadCommitAsync(table.Dataset, next, ct) is not { } commit) return null;
-            actions.AddRange(commit);
-        }
-
-        return actions.Exists(action => action.IsErased) ? null : actions;
-    }
-
-    /// <summary>The actions of one commit; null if it is no longer retained.</summary>
-    public async Task<List<DeltaAction>?> ReadCommitAsync(string dataset, long version, CancellationToken ct)
-    {
-        if (TransactionScope.Current is not null && await Staged.ReadCommitAsync(dataset, version, ct) is { } staged) return staged;
-        var (path, actions) = (DeltaPath.Commit(dataset, version), new List<DeltaAction>());
-        if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
-        ReadLines(dataset, path, lines, actions.Add);
-        return actions;
-    }
-
-    private async Task<bool> IsErasedAsync(DeltaLogFile commit, CancellationToken ct)
-    {
-        if (await store.TryReadAllAsync(DatasetFolders.Container, commit.Path, ct) is not { } lines) return true;
-        var isErased = false;
-        ReadLines("", commit.Path, lines, action => isErased |= action.IsErased);
-        return isErased;
-    }
-
-    // Versions are in the order of their times.
-    private async Task<long> VersionAtAsync(DeltaSnapshot latest, long first, DateTimeOffset at, CancellationToken ct)
-    {
-        if (latest.CommittedAt <= at) return latest.Version;
-        var (low, high) = (first - 1, latest.Version);
-        while (high - low > 1)
-        {
-            var middle = low + ((high - low) / 2);
-            if (await TimeOfAsync(latest.Dataset, middle, ct) <= at) low = middle;
-            else high = middle;
-        }
-
-        return low;
-    }
-
-    private async Task<DateTimeOffset> TimeOfAsync(string dataset, long version, CancellationToken ct)
-    {
-        var path = DeltaPath.Commit(dataset, version);
-        // The first version that a cleaned log has may be a checkpoint alone.
-        if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return DateTimeOffset.MinValue;
-        var actions = new List<DeltaAction>();
-        ReadLines(dataset, path, lines, actions.Add);
-        return TimeOf(actions) ?? (await store.FindAsync(DatasetFolders.Container, path, ct))?.LastModified ?? DateTimeOffset.MinValue;
-    }
-
-    /// <summary>The commits that the log has, newest first, as far as they are still there.</summary>
-    public async IAsyncEnumerable<(long Version, DateTimeOffset At, IReadOnlyList<DeltaAction> Actions)> HistoryAsync(
-        string dataset, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct)
-    {
-        var log = await ListAsync(dataset, ct);
-        foreach (var (file, info) in log.Where(f => !f.File.IsCheckpoint).Reverse())
-        {
-            if (await store.TryReadAllAsync(DatasetFolders.Container, file.Path, ct) is not { } lines) yield break; // Cleaned up meanwhile.
-            var actions = new List<DeltaAction>();
-            ReadLines(dataset, file.Path, lines, actions.Add);
-            // Only the version that a checkpoint has can still be read.
-            if (actions.Exists(a => a.IsErased) && !log.Any(f => f.File.IsCheckpoint && f.File.Version == file.Version)) yield break;
-            yield return (file.Version, TimeOf(actions) ?? info.LastModified, actions);
-        }
-    }
-
-    /// <summary>All data files that the log says anything of: those of its commits and of its checkpoints, whether they still count or not.</summary>
-    public async Task<IReadOnlyList<DeltaAdd>> AllFilesAsync(DeltaSnapshot latest, CancellationToken ct)
-    {
-        var files = new List<DeltaAdd>(latest.Files.Values);
-        files.AddRange(latest.Removed.Values.Select(r => new DeltaAdd { Path = r.Path, PartitionValues = r.PartitionValues }));
-        var log = await ListAsync(latest.Dataset, ct);
-        foreach (var (file, _) in log.Where(f => !f.File.IsCheckpoint))
-        {
-            ReadLines(latest.Dataset, file.Path, await store.TryReadAllAsync(DatasetFolders.Container, file.Path, ct), action =>
-            {
-                if (action.Add is { } add) files.Add(add);
-                if (action.Remove is { } remove) files.Add(new DeltaAdd { Path = remove.Path, PartitionValues = remove.PartitionValues });
-            });
-        }
-
-        foreach (var checkpoint in log.Where(f => f.File.IsCheckpoint).GroupBy(f => f.File.Version))
-        {
-            try
-            {
-                var state = new DeltaState();
-                await DeltaCheckpoint.ReadAsync(store, latest.Dataset, [.. checkpoint.Select(f => f.File)], state, ct);
-                files.AddRange(state.Files.Values);
-            }
-            catch (DeltaException e) when (e.InnerException is ObjectNotFoundException)
-            {
-                // It was removed meanwhile, with all that it said.
-            }
-        }
-
-        return files;
     }
 
     /// <summary>Adds a version to a table.</summary>
@@ -245,10 +111,11 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <param name="actions">The change.</param>
     /// <param name="ct">Gives up.</param>
     /// <param name="id">The commit's <c>txnId</c>; null for a random one.</param>
+    /// <param name="start">For a first version, the <see cref="LogFolder.Start"/> at the time that the name was found free.</param>
     /// <returns>The new version; null where another writer has made it.</returns>
     public async Task<DeltaSnapshot?> TryCommitAsync(
         string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
-        string? id = null)
+        string? id = null, long? start = null)
     {
         var user = await AccessContext.FindUserAsync(ct);
         var info = InfoOf(before, operation, id) with { UserName = user?.Name };
@@ -258,38 +125,56 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         if (TransactionScope.IsStaging && operation != "CONVERT")
             return await Staged.TryStageOnVacantAsync(dataset, [new DeltaAction { CommitInfo = info }, .. actions], origin: null, ct);
         if (before is { IsStaged: true }) throw TransactionStore.Conflict(dataset);
-        if (before is null || !TableLocks.IsLock(before)) return await TryWriteAsync(dataset, before, info, actions, ct);
+        if (before is null || !TableLocks.IsLock(before)) return await TryWriteAsync(dataset, before, info, actions, ct, start);
         await Locks.WaitAsync(dataset, ct);
         return null;
     }
 
     /// <summary>The same without regard to transactions and their locks.</summary>
     public async Task<DeltaSnapshot?> TryWriteAsync(
-        string dataset, DeltaSnapshot? before, DeltaCommitInfo info, IReadOnlyList<DeltaAction> actions, CancellationToken ct)
+        string dataset, DeltaSnapshot? before, DeltaCommitInfo info, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
+        long? start = null)
     {
-        var version = (before?.Version ?? -1) + 1;
-        var now = DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value);
-        IReadOnlyList<DeltaAction> commit = [new DeltaAction { CommitInfo = info }, .. actions];
-        var lines = DeltaAction.Write(commit);
-        var path = DeltaPath.Commit(dataset, version);
-        ObjectInfo written;
-        try
+        var entry = before?.Entry + 1 ?? start ?? await DeltaLogListing.StartAsync(store, dataset, ct);
+        var metadata = actions.LastOrDefault(action => action.MetaData is not null)?.MetaData;
+        var layout = before is { IsDeleted: false } ? before.Layout : LogLayout.StartingAt(entry, metadata);
+        List<DeltaAction> commit =
+        [
+            new DeltaAction { CommitInfo = info },
+            .. actions.Select(action => action.MetaData is { } own ? action with { MetaData = layout.RecordIn(own) } : action),
+        ];
+        if (await Writer.TryAppendAsync(dataset, entry, DeltaAction.Write(commit), ct) is not { } written) return null;
+        if (await HasLostItsLogAsync(dataset, entry, before, ct))
         {
-            written = await store.WriteAsync(DatasetFolders.Container, path, new MemoryStream(lines), WriteCondition.IfAbsent, ct);
-        }
-        catch (ConditionFailedException)
-        {
-            // A request that was repeated after its answer was lost meets what it has written itself.
-            if (await store.FindAsync(DatasetFolders.Container, path, ct) is not { } found || await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } theirs || !theirs.AsSpan().SequenceEqual(lines))
-                return null;
-            written = found;
+            await Writer.DeleteAsync(written.Path, ct);
+            if (before is null) await Writer.DeleteAsync(DeltaPath.StartMarker(dataset, entry), ct);
+            Forget(dataset);
+            return null;
         }
 
         var state = before is null ? new DeltaState() : new DeltaState(before);
-        foreach (var action in commit) state.Apply(action);
-        var snapshot = new DeltaSnapshot(dataset, version, now, state) { Checkpoint = before?.Checkpoint, LogBytes = (before?.LogBytes ?? 0) + lines.Length };
-        Keep(new Known(snapshot, written.ETag));
-        return snapshot;
+        commit.ForEach(state.Apply);
+        var after = new DeltaSnapshot(dataset, state.VersionAt(entry), DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value), state)
+        {
+            Checkpoint = before?.Checkpoint,
+            LogBytes = (before?.LogBytes ?? 0) + written.Length,
+        };
+        return Keep(after, written.ETag);
+    }
+
+    // A vacant log expires, and some logs go with their tables. An entry that arrives after that follows nothing.
+    private async Task<bool> HasLostItsLogAsync(string dataset, long entry, DeltaSnapshot? before, CancellationToken ct)
+    {
+        if (entry == 0 || (before is not null && (!TableDeletion.RemovesLogOf(before) || before.Checkpoint == before.Entry))) return false;
+        if (before is { IsDeleted: true })
+        {
+            // Each mark has a table id of its own.
+            var mark = await ReadActionsAsync(dataset, DeltaPath.Commit(dataset, before.Entry), ct);
+            return mark?.Exists(action => action.MetaData?.Id == before.Metadata.Id) != true;
+        }
+
+        return await FindEntryAsync(dataset, entry - 1, ct) is null
+            && (await DeltaLogListing.HintAsync(store, dataset, ct) ?? -1) < entry - 1;
     }
 
     /// <summary>Describes the commit that follows a version. It is later than that, even if clocks differ.</summary>
@@ -311,10 +196,6 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         Forget(dataset);
         OnPurge?.Invoke(dataset);
     }
-
-    /// <summary>The commits and checkpoints of a log, in the order of their versions.</summary>
-    public async Task<IReadOnlyList<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(string dataset, CancellationToken ct) =>
-        await DeltaLogListing.AllAsync(store, dataset, ct);
 
     /// <inheritdoc/>
     public void Dispose() => _cache.Dispose();
@@ -342,13 +223,13 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     public static DateTimeOffset? TimeOf(IEnumerable<DeltaAction> actions) =>
         actions.Select(a => a.CommitInfo?.Timestamp).FirstOrDefault(t => t is not null) is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
 
-    private async Task<DeltaSnapshot?> LoadAsync(string dataset, long upTo, CancellationToken ct)
+    private static async Task<DeltaSnapshot?> LoadAsync(Func<Task<DeltaSnapshot?>> load)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await LoadOnceAsync(dataset, upTo, ct);
+                return await load();
             }
             catch (Exception e) when (attempt < Attempts && (e is ObjectNotFoundException or DeltaException { InnerException: ObjectNotFoundException }))
             {
@@ -357,91 +238,73 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         }
     }
 
-    private async Task<DeltaSnapshot?> LoadOnceAsync(string dataset, long upTo, CancellationToken ct)
+    private async Task<DeltaSnapshot?> LoadLatestAsync(string dataset, CancellationToken ct)
     {
-        var log = upTo == long.MaxValue
-            ? await DeltaLogListing.FromLastCheckpointAsync(store, dataset, ct)
-            : [.. (await ListAsync(dataset, ct)).Where(f => f.File.Version <= upTo)];
-        if (log.Count == 0) return null;
-        // Of several checkpoints of one version, one is enough; one in parts counts if all of them are there.
-        var checkpoint = log.Where(f => f.File.IsCheckpoint).Select(f => f.File)
-            .GroupBy(f => (f.Version, f.Parts, Whole: f.Parts > 1 ? "" : f.Path)).Where(g => g.Count() == g.Key.Parts).MaxBy(g => g.Key.Version)?.ToList();
-        var commits = log.Where(f => !f.File.IsCheckpoint && f.File.Version > (checkpoint?[0].Version ?? -1)).ToList();
-        var state = new DeltaState();
-        if (checkpoint is not null) await DeltaCheckpoint.ReadAsync(store, dataset, checkpoint, state, ct);
-        var (version, bytes) = (checkpoint?[0].Version ?? -1, 0L);
-        var at = log.LastOrDefault(f => f.File.Version == version).Info?.LastModified ?? default;
-        // Of a deleted dataset, the commit that says so is the last to go. The others may be there still in part, the first one erased.
-        if (commits.Count > 0 && (commits[^1].File.Version != version + commits.Count || (checkpoint is null && commits.Count > 1 && await IsErasedAsync(commits[0].File, ct))))
+        var log = await DeltaLogListing.FromLastCheckpointAsync(store, dataset, ct);
+        await EnsureIsNotOverwrittenAsync(dataset, log, ct);
+        if (log.Entries is not [.., var last]) return null;
+        var replay = new LogReplay(store, dataset);
+        try
         {
-            var (newest, (file, info)) = (new DeltaState(), commits[^1]);
-            var marked = Apply(dataset, file.Path, await store.ReadAllAsync(DatasetFolders.Container, file.Path, ct), newest) ?? info.LastModified;
-            if (newest.Metadata?.Configuration.ContainsKey(TableRules.Deleted) == true) return new DeltaSnapshot(dataset, file.Version, marked, newest);
+            await replay.ApplyAsync(log.Entries, log.Start, ct);
+        }
+        catch (Exception e) when (e is ObjectNotFoundException or DeltaException)
+        {
+            if (!await replay.TryApplyDeletionAsync(last.File, last.Info, ct)) throw;
+            // A listing from the last checkpoint on has no start marker.
+            await EnsureIsNotOverwrittenAsync(dataset, await DeltaLogListing.AllAsync(store, dataset, ct), ct);
+            return replay.ToSnapshot();
         }
 
-        foreach (var batch in commits.Chunk(ParallelCommits))
-        {
-            var contents = await Task.WhenAll(batch.Select(commit => store.ReadAllAsync(DatasetFolders.Container, commit.File.Path, ct)));
-            foreach (var ((file, info), lines) in batch.Zip(contents))
-            {
-                if (file.Version != version + 1)
-                {
-                    throw new DeltaException(dataset, $"its log has version {file.Version}, but not version {version + 1}",
-                        "Upload the whole folder '_delta_log'.");
-                }
-
-                at = Apply(dataset, file.Path, lines, state) ?? info.LastModified;
-                (version, bytes) = (file.Version, bytes + info.Length);
-            }
-        }
-
-        var snapshot = new DeltaSnapshot(dataset, version, at, state) { Checkpoint = checkpoint?[0].Version, LogBytes = bytes };
-        if (upTo == long.MaxValue && log.LastOrDefault(f => !f.File.IsCheckpoint && f.File.Version == version).Info is { } last)
-            Keep(new Known(snapshot, last.ETag));
-        return snapshot;
+        var commit = log.Entries.FindLast(entry => !entry.File.IsCheckpoint && entry.File.Version == replay.Last).Info;
+        return commit is null ? replay.ToSnapshot() : Keep(replay.ToSnapshot(), commit.ETag);
     }
 
-    // Null if loading the last checkpoint is faster.
+    // Such a table would lack its first commits, or be read as a plain folder with the files that its log has removed.
+    private async Task EnsureIsNotOverwrittenAsync(string dataset, LogFolder log, CancellationToken ct)
+    {
+        // The listing may have begun before the deletion ended.
+        if (log.UnerasedBefore(log.Start - 1) is [var listed, ..]
+            && (await store.FindAsync(DatasetFolders.Container, listed.Path, ct))?.ETag == listed.ETag)
+        {
+            throw new DeltaException(dataset, "a table was copied over the log that a deleted table has left",
+                "Delete the dataset, which then removes that log too, and copy the table again.");
+        }
+    }
+
+    // Null if the log must be listed, or if loading the last checkpoint is faster.
     private async Task<DeltaSnapshot?> AdvanceAsync(LogProbe probe, CancellationToken ct)
     {
         var (before, etag, next) = probe;
-        var state = new DeltaState(before);
-        var (version, at, bytes) = (before.Version, before.CommittedAt, before.LogBytes);
+        var replay = new LogReplay(store, before);
         while (next is not null)
         {
-            version++;
             var reading = store.ReadAllAsync(DatasetFolders.Container, next.Path, ct);
-            var following = FindCommitAsync(before.Dataset, version + 1, ct);
+            var following = FindEntryAsync(before.Dataset, replay.Last + 2, ct);
             await Task.WhenAll(reading, following);
-            at = Apply(before.Dataset, next.Path, await reading, state) ?? at;
-            bytes += next.Length;
+            replay.Apply(next, await reading);
             etag = next.ETag;
             next = await following;
-            if (version == before.Version + MaxSingleCommits
-                && await DeltaLogListing.HintAsync(store, before.Dataset, ct) > version + MaxSingleCommits)
+            if (replay.Last == before.Entry + MaxSingleCommits
+                && await DeltaLogListing.HintAsync(store, before.Dataset, ct) > replay.Last + MaxSingleCommits)
                 return null;
         }
 
-        var snapshot = new DeltaSnapshot(before.Dataset, version, at, state) { Checkpoint = before.Checkpoint, LogBytes = bytes };
-        Keep(new Known(snapshot, etag));
-        return snapshot;
+        var latest = Keep(replay.ToSnapshot(), etag);
+        return TableDeletion.IsLastMark(latest.Metadata) ? null : latest;
     }
 
-    private Task<ObjectInfo?> FindCommitAsync(string dataset, long version, CancellationToken ct) =>
-        store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, version), ct);
+    private Task<ObjectInfo?> FindEntryAsync(string dataset, long entry, CancellationToken ct) =>
+        store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, entry), ct);
 
-    private static DateTimeOffset? Apply(string dataset, string path, byte[] lines, DeltaState state)
+    // No further entry tells that a deletion has ended, so its last one is not cached.
+    private DeltaSnapshot Keep(DeltaSnapshot table, string etag)
     {
-        var actions = new List<DeltaAction>();
-        ReadLines(dataset, path, lines, actions.Add);
-        // The checkpoint that has its content was written before it was erased: whoever looks again finds that.
-        if (actions.Exists(a => a.IsErased)) throw new ObjectNotFoundException(DatasetFolders.Container, path);
-        foreach (var action in actions) state.Apply(action);
-        return TimeOf(actions);
+        if (TableDeletion.IsLastMark(table.Metadata)) Purge(table.Dataset);
+        else _cache.Set(table.Dataset, new Known(table, etag), new MemoryCacheEntryOptions { Size = table.Files.Count + 1 });
+        return table;
     }
 
-    private void Keep(Known known) => _cache.Set(known.Snapshot.Dataset, known, new MemoryCacheEntryOptions { Size = known.Snapshot.Files.Count + 1 });
-
-    /// <summary>A version, and the version of the object that made it: another one means that the dataset was deleted and made again.</summary>
+    /// <summary>A version, and the ETag of its entry. Another ETag means that the table was deleted, or its history erased.</summary>
     private sealed record Known(DeltaSnapshot Snapshot, string ETag);
 }

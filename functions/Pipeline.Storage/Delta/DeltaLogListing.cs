@@ -10,45 +10,40 @@ internal static class DeltaLogListing
     private const long BlockSize = 1_000;
 
     /// <summary>The whole log.</summary>
-    public static Task<List<(DeltaLogFile File, ObjectInfo Info)>> AllAsync(IObjectStore store, string dataset, CancellationToken ct) =>
-        ListAsync(store, $"{dataset}/{DeltaPath.Log}/", ct);
+    public static Task<LogFolder> AllAsync(IObjectStore store, string dataset, CancellationToken ct) =>
+        ListAsync(store, dataset, $"{dataset}/{DeltaPath.Log}/", ct);
+
+    /// <inheritdoc cref="LogFolder.Start"/>
+    public static async Task<long> StartAsync(IObjectStore store, string dataset, CancellationToken ct) =>
+        (await ListAsync(store, dataset, DeltaPath.StartMarkers(dataset), ct)).Start;
 
     /// <summary>
     /// What the latest version needs: the log from <c>_last_checkpoint</c> on, or all of it if that hint is missing or stale.
     /// </summary>
-    public static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> FromLastCheckpointAsync(
-        IObjectStore store, string dataset, CancellationToken ct)
+    public static async Task<LogFolder> FromLastCheckpointAsync(IObjectStore store, string dataset, CancellationToken ct)
     {
         if (await HintAsync(store, dataset, ct) is not { } checkpoint)
             return await AllAsync(store, dataset, ct);
         var log = new List<(DeltaLogFile File, ObjectInfo Info)>();
         for (var version = checkpoint; ; version += BlockSize)
         {
-            var block = await ListAsync(store, DeltaPath.Commit(dataset, version)[..^(BlockDigits + ".json".Length)], ct);
-            if (block.Count == 0)
+            var block = await ListAsync(store, dataset, DeltaPath.Commit(dataset, version)[..^(BlockDigits + ".json".Length)], ct);
+            if (block.Entries.Count == 0)
                 break;
-            log.AddRange(block.Where(entry => entry.File.Version >= checkpoint));
+            log.AddRange(block.Entries.Where(entry => entry.File.Version >= checkpoint));
         }
 
         var parts = log.Select(entry => entry.File).Where(file => file.IsCheckpoint && file.Version == checkpoint);
-        return parts.GroupBy(file => file.Parts).Any(files => files.Count() >= files.Key) ? log : await AllAsync(store, dataset, ct);
+        return parts.GroupBy(file => file.Parts).Any(files => files.Count() >= files.Key)
+            ? new LogFolder(dataset, log.ConvertAll(entry => entry.Info)) : await AllAsync(store, dataset, ct);
     }
 
     /// <summary>The version in <c>_last_checkpoint</c>; null if that is missing or corrupt. The checkpoint may not exist.</summary>
     public static async Task<long?> HintAsync(IObjectStore store, string dataset, CancellationToken ct) =>
         VersionOf(await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct));
 
-    private static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(IObjectStore store, string prefix, CancellationToken ct)
-    {
-        var files = new List<(DeltaLogFile, ObjectInfo)>();
-        await foreach (var info in store.ListSortedAsync(DatasetFolders.Container, prefix, ct))
-        {
-            if (DeltaPath.Parse(info.Path) is { } file)
-                files.Add((file, info));
-        }
-
-        return files;
-    }
+    private static async Task<LogFolder> ListAsync(IObjectStore store, string dataset, string prefix, CancellationToken ct) =>
+        new(dataset, await store.ListAsync(DatasetFolders.Container, prefix, ct).ToListAsync(ct));
 
     private static long? VersionOf(byte[]? hint)
     {

@@ -9,6 +9,9 @@ internal static partial class DeltaPath
     /// <summary>The folder of the log, below the table's.</summary>
     public const string Log = "_delta_log";
 
+    /// <summary>What the names of the files of a <see cref="CopiedHistory"/> begin with.</summary>
+    public const string HistoryPrefix = "_history-";
+
     /// <summary>The object that names the last checkpoint; only a hint, as it is written after the checkpoint.</summary>
     public static string LastCheckpoint(string dataset) => $"{dataset}/{Log}/_last_checkpoint";
 
@@ -18,8 +21,21 @@ internal static partial class DeltaPath
     /// <summary>The checkpoint of a version.</summary>
     public static string Checkpoint(string dataset, long version) => string.Create(CultureInfo.InvariantCulture, $"{dataset}/{Log}/{version:D20}.checkpoint.parquet");
 
+    /// <summary>The path that a commit or a checkpoint has in a <see cref="CopiedHistory"/>. Other engines ignore such a name.</summary>
+    public static string InHistory(string path, string history) => path.Insert(path.LastIndexOf('/') + 1, $"{HistoryPrefix}{history}-");
+
+    /// <summary>The empty object which says that all entries before one are of deleted tables.</summary>
+    public static string StartMarker(string dataset, long entry) => StartMarkers(dataset) + entry.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>What the paths of those begin with.</summary>
+    public static string StartMarkers(string dataset) => $"{dataset}/{Log}/_start-";
+
+    /// <summary>Whether a path is below a table's <see cref="Log"/>.</summary>
+    public static bool IsInLogFolder(string path) => path.Split('/') is [_, Log, ..];
+
     /// <summary>Whether a path belongs to a log, or is what a log refers to beside data files.</summary>
-    public static bool IsOfLog(string path) => path.Split('/') is [_, Log, ..] || (path.EndsWith(".bin", StringComparison.Ordinal) && path.Contains("deletion_vector_", StringComparison.Ordinal));
+    public static bool IsOfLog(string path) => IsInLogFolder(path)
+        || (path.EndsWith(".bin", StringComparison.Ordinal) && path.Contains("deletion_vector_", StringComparison.Ordinal));
 
     /// <summary>
     /// Whether a data file is named as Spark and delta-rs name them, so that it may belong to a table whose log is still to come.

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Pipeline.Storage;
 
 /// <summary>A Delta table at one version.</summary>
@@ -6,7 +8,7 @@ internal sealed class DeltaSnapshot
     private static readonly string[] s_readable =
     [
         "columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck",
-        "variantType", "variantType-preview", "variantShredding", "variantShredding-preview",
+        "variantType", "variantType-preview", "variantShredding", "variantShredding-preview", TableRules.Deleted,
     ];
 
     private readonly Lazy<IReadOnlyList<DeltaColumn>> _columns;
@@ -35,10 +37,18 @@ internal sealed class DeltaSnapshot
 
     public long Version { get; }
 
+    public LogLayout Layout { get => field ??= LogLayout.Of(Metadata); init; }
+
+    /// <summary>The number of its entry in the log.</summary>
+    public long Entry => Version + Layout.Offset;
+
+    /// <summary>A <see cref="Stopwatch"/> timestamp at which the version existed already.</summary>
+    public long KnownSince { get; } = Stopwatch.GetTimestamp();
+
     /// <summary>When the version was made.</summary>
     public DateTimeOffset CommittedAt { get; }
 
-    /// <summary>The version of the last checkpoint; null where there is none.</summary>
+    /// <summary>The entry of the last checkpoint; null where there is none.</summary>
     public long? Checkpoint { get; init; }
 
     /// <summary>How many bytes of commits came after it.</summary>
@@ -94,8 +104,18 @@ internal sealed class DeltaState
 
     public Dictionary<string, DeltaTransaction> Transactions { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The table's version, if this is the state after an entry of its log.</summary>
+    public long VersionAt(long entry) => entry - LogLayout.Of(Metadata).Offset;
+
     public void Apply(DeltaAction action)
     {
+        if (TableDeletion.IsLastMark(action.MetaData))
+        {
+            Files.Clear();
+            Removed.Clear();
+            Transactions.Clear();
+        }
+
         Protocol = action.Protocol ?? Protocol;
         Metadata = action.MetaData ?? Metadata;
         if (action.Txn is { } transaction) Transactions[transaction.AppId] = transaction;

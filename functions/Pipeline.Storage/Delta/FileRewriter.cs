@@ -173,7 +173,9 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers, Sem
     private async Task<DeltaAdd> WriteOnceAsync(
         string dataset, DeltaAdd file, string content, Func<TaskFolder, Task<string>> write, CancellationToken ct)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{file.Key} {file.Size} {file.ModificationTime}\n{content}"));
+        // A rollback deletes the copies of a staged statement, so it shares none with other writers.
+        var job = TransactionScope.IsStaging ? TransactionScope.Current!.Job : "";
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{file.Key} {file.Size} {file.ModificationTime}\n{content}{job}"));
         var path = DatasetUploads.RewrittenName(DeltaPath.ToObject(dataset, file.Path), Convert.ToHexStringLower(hash)[..12]);
         var copy = await store.FindAsync(DatasetFolders.Container, path, ct) ?? await OnDiskAsync(() => StoreAsync(path, write, ct), ct);
         var described =

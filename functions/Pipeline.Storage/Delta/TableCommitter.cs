@@ -35,9 +35,6 @@ public sealed class TableCommitter(
     {
     }
 
-    /// <summary>How long a writer may take from its look at the log to its commit; tests of deletions do not wait.</summary>
-    internal TimeSpan SettlesFor { get; init; } = TableDeletion.DefaultSettlesFor;
-
     /// <summary>Knows which columns it pseudonymises.</summary>
     internal DatasetPseudonyms Pseudonyms => _pseudonyms;
 
@@ -45,13 +42,13 @@ public sealed class TableCommitter(
     internal TableUpsert Upserts => field ??= new TableUpsert(store, catalog, this);
 
     /// <summary>Makes the commits of several statements at once.</summary>
-    internal Transactions Transactions => field ??= new Transactions(catalog, listing, time) { SettlesFor = SettlesFor };
+    internal Transactions Transactions => field ??= new Transactions(catalog, listing, time);
 
     /// <summary>Has the tables and views that were dropped.</summary>
-    internal RecycleBin RecycleBin => new(catalog, listing, time, SettlesFor);
+    internal RecycleBin RecycleBin => new(catalog, listing, time);
 
-    /// <summary>Frees a name whose deletion or reservation was interrupted.</summary>
-    internal Task FinishDeletionAsync(DeltaSnapshot marked, CancellationToken ct) => _deletion.FinishAsync(marked, SettlesFor, ct);
+    /// <summary>Removes datasets, and frees their names.</summary>
+    internal TableDeletion Deletion => _deletion;
 
     /// <summary>Writes converted copies of data files.</summary>
     internal FileRewriter Rewriter => field ??= new FileRewriter(store, catalog.Footers);
@@ -81,7 +78,7 @@ public sealed class TableCommitter(
             var before = last is not null && StagedLog.IsVacant(last) ? null : last;
             if (before?.IsDeleted == true)
             {
-                await _deletion.FinishAsync(before, SettlesFor, ct);
+                await _deletion.FinishAsync(before, ct);
                 continue;
             }
 
@@ -198,7 +195,12 @@ public sealed class TableCommitter(
             catch (DeltaException) when (!TransactionScope.IsStaging)
             {
                 // Nobody can read it, so that nobody is disturbed.
-                await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct)) await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
+                await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
+                {
+                    if (DeltaPath.IsInLogFolder(file.Path)) await listing.Log.Writer.DeleteAsync(file.Path, ct);
+                    else await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
+                }
+
                 return true;
             }
 
@@ -209,13 +211,13 @@ public sealed class TableCommitter(
                 return true;
             }
 
-            if (table is null && !await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(ct)) return false;
+            if (table is null && !(await catalog.Relations.ProbeAsync(dataset, ct)).HasObjects) return false;
             if (table?.IsDeleted == true) await _deletion.EnsureIsOverAsync(table, ct);
             if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
             // Somebody may just have written to it.
             if (await _deletion.MarkAsync(dataset, table, DeletionScope.Folder, ct) is not { } mine) continue;
             onHidden?.Invoke();
-            await _deletion.RemoveAsync(mine, SettlesFor, ct);
+            await _deletion.RemoveAsync(mine, ct);
             return true;
         }
 
@@ -265,7 +267,7 @@ public sealed class TableCommitter(
             IsWhole = true,
             KeepsAutoCommit = true,
         };
-        await TryAsync(catalog.Relations, dataset, before, change, ct);
+        await TryAsync(catalog.Relations.ForStatement(), dataset, before, change, ct);
     }
 
     /// <summary>Says of a data file what the log needs to know.</summary>
@@ -306,7 +308,9 @@ public sealed class TableCommitter(
     private async Task<DeltaSnapshot?> TryAsync(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
-        change = await _pseudonyms.ReplaceAsync(relations, dataset, change, ct);
+        // The settings may have been read before the entry that announces them.
+        var mayHaveNewPseudonyms = before?.Transactions.ContainsKey(PseudonymRewriter.AppId) ?? await IsReusedAsync(relations, dataset, ct);
+        change = await _pseudonyms.ReplaceAsync(mayHaveNewPseudonyms ? catalog.Relations : relations, dataset, change, ct);
         var columns = TableRules.ColumnsAfter(dataset, before, change);
         try
         {
@@ -322,8 +326,7 @@ public sealed class TableCommitter(
         if (before is null) change = change with { Creator = await CreatorOfAsync(change, ct) };
         change = change with { Lineage = await new LineageRecorder(catalog).AfterAsync(dataset, before, change, ct) };
         var review = await catalog.Access.BeginReviewAsync(change.Lineage is null ? [] : [dataset], ct);
-        // To make up the change may have taken longer than a deletion waits for.
-        if (before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true && !await listing.Log.HasAsync(before, ct)) return null;
+        if (!await IsStillPossibleAsync(relations, dataset, before, change, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. FileActions(change, now)];
         if (change.Repairs && actions.Count == 0) return before;
@@ -344,6 +347,32 @@ public sealed class TableCommitter(
         return after;
     }
 
+    private static async Task<bool> IsReusedAsync(RelationCatalog relations, string dataset, CancellationToken ct) =>
+        (await relations.ProbeAsync(dataset, ct)).LogStart != 0;
+
+    // Somebody may have removed the folder by hand. And if a writer repeats its commit after its table has lost the name, the files have
+    // gone with that table.
+    private async Task<bool> IsStillPossibleAsync(
+        RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
+    {
+        var isOurs = before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true;
+        var hasTable = isOurs ? listing.Log.HasAsync(before!, ct) : Task.FromResult(true);
+        var hasFiles = HasFilesAsync();
+        await Task.WhenAll(hasTable, hasFiles);
+        if (!await hasTable) return false;
+        if (await hasFiles) return true;
+        if (change.Operation == "CONVERT" || await IsOutdatedAsync(dataset, before, ct)) return false;
+        throw new StorageException($"'{dataset}' was dropped or renamed during this write, and the new files have gone with it. "
+            + "The write may have reached the old table: check that before you repeat it.");
+
+        async Task<bool> HasFilesAsync()
+        {
+            var followsAnother = before is null ? await IsReusedAsync(relations, dataset, ct) : before.Layout.FirstEntry > 0;
+            return !followsAnother || TransactionScope.IsStaging || change.Added is not [var first, ..]
+                || await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(dataset, first.Path), ct) is not null;
+        }
+    }
+
     // Writes the commit, and keeps the index of views and the uniqueness of names.
     private async Task<DeltaSnapshot?> WriteAsync(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, List<DeltaAction> actions,
@@ -352,10 +381,11 @@ public sealed class TableCommitter(
         var index = new ViewIndex(store);
         var isView = actions.Exists(action => ViewIndex.IsView(action.MetaData));
         if (isView && !ViewIndex.IsView(before?.Metadata)) await index.AddViewAsync(dataset, ct);
+        var start = before is null ? (await relations.ProbeAsync(dataset, ct)).LogStart : null;
         if (before is not null) return await CommitAsync();
         return await relations.Names.CreateAsync<DeltaSnapshot?>(dataset, isView ? CommitAsync : CommitAndMarkAsync, ct);
 
-        Task<DeltaSnapshot?> CommitAsync() => listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id);
+        Task<DeltaSnapshot?> CommitAsync() => listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id, start);
 
         async Task<DeltaSnapshot?> CommitAndMarkAsync()
         {

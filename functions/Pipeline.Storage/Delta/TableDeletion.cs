@@ -1,13 +1,20 @@
-using System.Text;
+using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
 /// <summary>
-/// Removes a dataset with all that lies in its folder. A commit that says so hides it from the first step on, and holds others off; whoever made that commit
-/// removes the rest, and says again and again that it is still there. Once it has been silent for a while, the next one takes over.
+/// Removes a dataset with all that lies in its folder. A commit, the mark, hides it from the first step on, and holds others off. Whoever
+/// wrote that removes the rest, and renews the mark meanwhile. Once it has not been renewed for a minute, the next writer takes over.
 /// </summary>
+/// <remarks>
+/// The log's entries are emptied, but stay until they expire, and the next table of the name continues after them. So a commit that arrives
+/// late finds its entry taken.
+/// </remarks>
 internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, TimeProvider time)
 {
+    // The table property of a mark after which the log itself is removed.
+    private const string RemovesLog = "pipeline.removesLog";
+
     private const int ParallelDeletes = 16;
     private const int DeletesAtOnce = 160;
 
@@ -15,31 +22,55 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     // files are therefore deleted one by one, oldest first. Doing that for all of a long log would take minutes.
     private const int OrderedDeletes = 500;
 
+    // A longer log gets a checkpoint, so that other engines need not read its empty entries, and loses those that have expired.
+    private const int ShortLog = 100;
+
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
 
-    /// <inheritdoc cref="TableCommitter.SettlesFor"/>
-    public static TimeSpan DefaultSettlesFor { get; } = TimeSpan.FromSeconds(1);
+    private readonly DeltaLog _log = listing.Log;
 
-    /// <summary>The actions of a commit that hides a dataset, with any further table properties.</summary>
+    /// <summary>The actions of a mark, with any further table properties. Other engines can neither read nor write after it.</summary>
     public static IReadOnlyList<DeltaAction> Actions(DeletionScope scope, params ReadOnlySpan<(string Name, string Value)> properties)
     {
-        var settings = SettingsOf(scope);
+        var settings = new Dictionary<string, string?> { [TableRules.Deleted] = ValueOf(scope) };
         foreach (var (name, value) in properties) settings[name] = value;
         var metadata = new DeltaMetadata { Id = Guid.NewGuid().ToString(), SchemaString = DeltaSchema.Write([]), Configuration = settings };
-        return [new() { Protocol = new DeltaProtocol() }, new() { MetaData = metadata }];
+        return [new() { Protocol = DeltaProtocol.Requiring(TableRules.Deleted) }, new() { MetaData = metadata }];
     }
 
-    /// <summary>The table properties of such a commit.</summary>
-    public static Dictionary<string, string?> SettingsOf(DeletionScope scope) =>
-        new() { [TableRules.Deleted] = scope == DeletionScope.Folder ? "true" : scope.ToString() };
+    /// <summary>The actions of the mark that follows a version.</summary>
+    public static IReadOnlyList<DeltaAction> ActionsAfter(DeltaSnapshot? before, DeletionScope scope) =>
+        before is not null && RemovesLogOf(before) ? Actions(scope, (RemovesLog, "true")) : Actions(scope);
+
+    /// <summary>A staged mark as it is published.</summary>
+    public static DeltaMetadata WithScope(DeltaMetadata mark, DeletionScope scope) => mark with
+    {
+        Configuration = mark.Configuration.Where(setting => setting.Key == RemovesLog)
+            .Append(new(TableRules.Deleted, ValueOf(scope))).ToDictionary(),
+    };
+
+    /// <summary>Whether a mark says that only the log is left.</summary>
+    public static bool IsLastMark(DeltaMetadata? metadata) =>
+        metadata?.Configuration.GetValueOrDefault(TableRules.Deleted) == nameof(DeletionScope.Entries);
+
+    /// <summary>
+    /// Whether a deletion removes a table's log too. Another program must be able to create its table again, and temporary and dropped
+    /// tables have names that nobody else writes to.
+    /// </summary>
+    public static bool RemovesLogOf(DeltaSnapshot table)
+    {
+        if (SchemaNames.IsTemporary(table.Dataset) || RecycleBin.Contains(table.Dataset)) return true;
+        var settings = table.Metadata.Configuration;
+        return table.IsDeleted ? settings.ContainsKey(RemovesLog) : !settings.ContainsKey(TableRules.OfPipeline);
+    }
 
     /// <summary>Makes sure that whoever deletes a dataset, or has reserved its name, is dead.</summary>
     /// <exception cref="StorageException">It may still be at it.</exception>
     public async Task EnsureIsOverAsync(DeltaSnapshot marked, CancellationToken ct)
     {
         if (NameReservations.HolderOf(marked) is not null)
-            await listing.Log.Reservations.RevokeAsync(marked, isRecent: !IsSilent(marked), ct);
+            await _log.Reservations.RevokeAsync(marked, isRecent: !IsSilent(marked), ct);
         else if (!IsSilent(marked))
             throw new StorageException($"Dataset '{marked.Dataset}' is being deleted. Retry when that finishes; "
                 + "an interrupted deletion times out in a minute.")
@@ -48,93 +79,160 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
 
     /// <summary>Takes over a deletion or a reservation whose writer is dead, and completes the removal, unless another does.</summary>
     /// <inheritdoc cref="EnsureIsOverAsync" path="/exception"/>
-    public async Task FinishAsync(DeltaSnapshot marked, TimeSpan settlesFor, CancellationToken ct)
+    public async Task FinishAsync(DeltaSnapshot marked, CancellationToken ct)
     {
         TransactionScope.Leave();
         await EnsureIsOverAsync(marked, ct);
-        // The holder of a reservation may have published it and ended.
-        if ((await listing.Log.FindHeadAsync(marked.Dataset, ct))?.Metadata.Id != marked.Metadata.Id) return;
-        if (await MarkAsync(marked.Dataset, marked, ScopeOf(marked), ct) is { } mine) await RemoveAsync(mine, settlesFor, ct);
+        if (await MarkAsync(marked.Dataset, marked, ScopeOf(marked), ct) is { } mine) await RemoveAsync(mine, ct);
     }
 
     /// <summary>Says that a dataset is being deleted: from now on nobody sees it.</summary>
-    /// <returns>The commit that says so; null where another writer was quicker.</returns>
-    public async Task<DeltaSnapshot?> MarkAsync(string dataset, DeltaSnapshot? before, DeletionScope scope, CancellationToken ct)
-    {
-        var marked = await listing.Log.TryCommitAsync(dataset, before, "DELETE", Actions(scope), ct);
-        if (marked is null || before is not { IsDeleted: true } || await IsInLogAsync(before, ct)) return marked;
-
-        // Another writer has finished that deletion, which freed the version. This commit would delete the next dataset of the name.
-        await store.DeleteAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, marked.Version), ct);
-        listing.Log.Forget(dataset);
-        return null;
-    }
+    /// <returns>The mark; null where another writer was quicker.</returns>
+    public Task<DeltaSnapshot?> MarkAsync(string dataset, DeltaSnapshot? before, DeletionScope scope, CancellationToken ct) =>
+        _log.TryCommitAsync(dataset, before, "DELETE", ActionsAfter(before, scope), ct);
 
     /// <summary>Removes what a dataset has. What others have just written for the dataset that comes next stays.</summary>
-    /// <param name="marked">The commit that says so, made by the caller.</param>
-    /// <param name="settlesFor">How long a writer may take from its look at the log to its commit.</param>
-    /// <param name="ct">Gives up; the next one does the rest.</param>
-    public async Task RemoveAsync(DeltaSnapshot marked, TimeSpan settlesFor, CancellationToken ct)
+    /// <param name="marked">The mark, made by the caller.</param>
+    /// <param name="ct">Cancels the work; the next writer does the rest.</param>
+    public async Task RemoveAsync(DeltaSnapshot marked, CancellationToken ct)
     {
-        var scope = ScopeOf(marked);
-        if (scope == DeletionScope.Folder) await new ViewIndex(store).RemoveAsync(marked.Dataset, ct);
-        await listing.Upkeep.RemoveOrphansAsync(marked, ct);
-        var known = marked.Files.Keys.Concat(marked.Removed.Keys).Select(k => DeltaPath.ToObject(marked.Dataset, k.Path)).ToHashSet(StringComparer.Ordinal);
-        var all = await store.ListAsync(DatasetFolders.Container, $"{marked.Dataset}/", ct).Select(f => f.Path).ToListAsync(ct);
-        var fresh = all.Where(p => DatasetFolders.IsTableFile(p) && !known.Contains(p)).ToList();
-        var gone = all.Except(fresh).Except(fresh.Select(p => FileOrigin.ListOf(marked.Dataset, p))).Where(p => DeltaPath.Parse(p) is null);
-        if (scope == DeletionScope.Table) gone = gone.Except([ViewFiles.PathOf(marked.Dataset)]);
-        if (scope == DeletionScope.Log) gone = gone.Intersect(known.Concat(known.Select(path => FileOrigin.ListOf(marked.Dataset, path))));
-        if (await RemoveAsync(marked, gone, ct) is not { } last) return;
-
-        // Who has read the version before must find the next one taken: the log goes when nobody can be about to write it, and the commit that hides all goes last.
-        await Task.Delay(settlesFor, ct);
-        var hides = DeltaPath.Commit(last.Dataset, last.Version);
-        var log = await store.ListAsync(DatasetFolders.Container, $"{last.Dataset}/{DeltaPath.Log}/", ct).Select(f => f.Path).Where(p => p != hides).ToListAsync(ct);
-        log.Sort(StringComparer.Ordinal);
-        if (await RemoveAsync(last, log.SkipLast(OrderedDeletes), ct) is not { } shortened) return;
-        if (await RemoveAsync(shortened, log.TakeLast(OrderedDeletes), ct, parallelism: 1) is not { } end) return;
-        if (await HoldAsync(end, ct) is not { } held) return;
-        await store.DeleteAsync(DatasetFolders.Container, DeltaPath.Commit(held.Dataset, held.Version), ct);
-        listing.Log.Purge(held.Dataset);
+        if (await RemoveFilesAsync(marked, ct) is not { } held) return;
+        // The name's policy may be gone, and a write in the statement's flow would give it one again.
+        DataFlow.Leave();
+        await (RemovesLogOf(held) ? RemoveLogAsync(held, ct) : EmptyLogAsync(held, ct));
+        _log.Purge(held.Dataset);
     }
+
+    /// <summary>Removes a name's log if it is vacant, and has not been written for some time.</summary>
+    public async Task RemoveVacantLogAsync(string dataset, TimeSpan? minAge, CancellationToken ct)
+    {
+        if (await RelationProbe.ReadAsync(store, dataset, ct) is not { LogStart: > 0 and var start } probe) return;
+        if (minAge is not null)
+        {
+            var last = await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, start - 1), ct);
+            if (time.GetUtcNow() - last?.LastModified < minAge) return;
+            // A mark would hide a plain folder for a moment.
+            if (probe.HasObjects && (await listing.ReadFolderAsync(dataset, null, ct)).Count > 0) return;
+        }
+
+        var actions = Actions(DeletionScope.Entries, (RemovesLog, "true"));
+        if (await _log.TryWriteAsync(dataset, null, _log.InfoOf(null, "DELETE"), actions, ct, start) is { } marked)
+            await RemoveAsync(marked, ct);
+    }
+
+    /// <summary>Removes the vacant logs that have expired, and completes the deletions whose writers have died.</summary>
+    public async Task ExpireAsync(RelationCatalog relations, CancellationToken ct) =>
+        await Concurrent.ForEachAsync(await relations.ListNamesAsync("", ct), async name =>
+        {
+            try
+            {
+                var last = await relations.FindLastVersionAsync(name, ct);
+                if (last is null) await RemoveVacantLogAsync(name, listing.Upkeep.EntryRetention, ct);
+                else if (IsLastMark(last.Metadata) && IsSilent(last)) await FinishAsync(last, ct);
+            }
+            catch (StorageException e) when (e is DeltaException or DataPolicyException)
+            {
+                // Its readers report a corrupt log, and an app in one of its regions maintains a table with a policy.
+            }
+        }, ct);
+
+    private static string ValueOf(DeletionScope scope) => scope == DeletionScope.Folder ? "true" : scope.ToString();
 
     private static DeletionScope ScopeOf(DeltaSnapshot marked) =>
         Enum.TryParse<DeletionScope>(marked.Metadata.Configuration[TableRules.Deleted], out var scope) ? scope : DeletionScope.Folder;
 
-    // Says again that the deletion goes on, where that is due. Null where another one has taken over: it may even be done, and the dataset made again.
+    // This and the following return the latest mark, or null if another writer has taken over.
+    private async Task<DeltaSnapshot?> RemoveFilesAsync(DeltaSnapshot marked, CancellationToken ct)
+    {
+        var (dataset, scope) = (marked.Dataset, ScopeOf(marked));
+        if (scope == DeletionScope.Entries) return marked;
+        if (scope == DeletionScope.Folder && !RemovesLogOf(marked)) await new ViewIndex(store).RemoveViewAsync(dataset, ct);
+        var known = marked.Files.Keys.Concat(marked.Removed.Keys).Select(key => DeltaPath.ToObject(dataset, key.Path)).ToHashSet();
+        var all = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct)
+            .Where(file => !DeltaPath.IsInLogFolder(file.Path)).ToListAsync(ct);
+        var orphans = all.Where(listing.Upkeep.IsAbandoned).Select(file => file.Path).ToList();
+        var fresh = all.Select(file => file.Path).Where(DatasetFolders.IsTableFile).Except(known).Except(orphans);
+        var gone = all.Select(file => file.Path).Except(WithOrigins(fresh));
+        if (scope == DeletionScope.Table) gone = gone.Except([ViewFiles.PathOf(dataset)]);
+        if (scope == DeletionScope.Log) gone = gone.Intersect(WithOrigins(known));
+        return await ForEachAsync(marked, gone, path => store.DeleteAsync(DatasetFolders.Container, path, ct), ct);
+
+        IEnumerable<string> WithOrigins(IEnumerable<string> paths) => paths.Concat(paths.Select(path => FileOrigin.ListOf(dataset, path)));
+    }
+
+    // The mark that hides all goes last.
+    private async Task RemoveLogAsync(DeltaSnapshot marked, CancellationToken ct)
+    {
+        await new ViewIndex(store).RemoveAsync(marked.Dataset, ct);
+        var paths = (await DeltaLogListing.AllAsync(store, marked.Dataset, ct)).Objects.Select(file => file.Path)
+            .Except([DeltaPath.Commit(marked.Dataset, marked.Entry)]).ToList();
+        var ordered = paths.Where(path => DeltaPath.Parse(path) is not null).Order(StringComparer.Ordinal).TakeLast(OrderedDeletes).ToList();
+        if (await ForEachAsync(marked, paths.Except(ordered), DeleteAsync, ct) is not { } shortened) return;
+        if (await ForEachAsync(shortened, ordered, DeleteAsync, ct, parallelism: 1) is not { } end) return;
+        if (await HoldAsync(end, ct) is { } held) await DeleteAsync(DeltaPath.Commit(held.Dataset, held.Entry));
+
+        Task DeleteAsync(string path) => _log.Writer.DeleteAsync(path, ct);
+    }
+
+    // All of it concerns what precedes the last mark, so it needs no renewal, and does no harm if it is late.
+    private async Task EmptyLogAsync(DeltaSnapshot marked, CancellationToken ct)
+    {
+        var dataset = marked.Dataset;
+        var last = IsLastMark(marked.Metadata) ? marked : await MarkAsync(dataset, marked, DeletionScope.Entries, ct);
+        if (last is null || await EmptyEntriesAsync(last, ct) is not { } log) return;
+
+        var commits = log.AllEntries.Where(entry => !entry.File.IsCheckpoint).Select(entry => entry.Info).ToList();
+        if (commits.Count > ShortLog || commits.Count <= last.Entry)
+            await _log.Writer.WriteCheckpointAsync(DeltaPath.Checkpoint(dataset, last.Entry), last, [], ct);
+        var expired = commits.SkipLast(ShortLog).TakeWhile(entry => time.GetUtcNow() - entry.LastModified > listing.Upkeep.EntryRetention);
+        var isMarker = log.Objects.Except(commits).Concat(expired).Select(file => file.Path)
+            .ToLookup(path => path.StartsWith(DeltaPath.StartMarkers(dataset), StringComparison.Ordinal));
+        await Concurrent.ForEachAsync(isMarker[false], path => _log.Writer.DeleteAsync(path, ct), ct);
+        await _log.Writer.MarkStartAsync(dataset, last.Entry + 1, ct);
+        await Concurrent.ForEachAsync(isMarker[true], path => _log.Writer.DeleteAsync(path, ct), ct);
+    }
+
+    // Returns the listing; null if another writer has taken over.
+    private async Task<LogFolder?> EmptyEntriesAsync(DeltaSnapshot last, CancellationToken ct)
+    {
+        while (await DeltaLogListing.AllAsync(store, last.Dataset, ct) is { Entries: [.., var newest] } log
+            && newest.File.Version == last.Entry)
+        {
+            var emptied = await Concurrent.SelectAsync(log.UnerasedBefore(last.Entry), entry => _log.Writer.TryEmptyAsync(entry, ct), ct);
+            if (!emptied.Contains(false)) return log;
+        }
+
+        return null;
+    }
+
+    // Renews the mark, if that is due.
     private async Task<DeltaSnapshot?> HoldAsync(DeltaSnapshot marked, CancellationToken ct)
     {
         if (time.GetUtcNow() - marked.CommittedAt < SignOfLife) return marked;
-        if ((await listing.Log.FindLastAsync(marked.Dataset, ct))?.Metadata.Id != marked.Metadata.Id) return null;
+        DataFlow.Leave();
+        if ((await _log.FindLastAsync(marked.Dataset, ct))?.Metadata.Id != marked.Metadata.Id) return null;
         if (await MarkAsync(marked.Dataset, marked, ScopeOf(marked), ct) is not { } again) return null;
-        await store.DeleteAsync(DatasetFolders.Container, DeltaPath.Commit(marked.Dataset, marked.Version), ct);
+        if (RemovesLogOf(marked)) await _log.Writer.DeleteAsync(DeltaPath.Commit(marked.Dataset, marked.Entry), ct);
         return again;
     }
 
-    // The latest commit that says so; null where another one has taken over.
-    private async Task<DeltaSnapshot?> RemoveAsync(
-        DeltaSnapshot marked, IEnumerable<string> paths, CancellationToken ct, int parallelism = ParallelDeletes)
+    private async Task<DeltaSnapshot?> ForEachAsync(
+        DeltaSnapshot marked, IEnumerable<string> paths, Func<string, Task> delete, CancellationToken ct, int parallelism = ParallelDeletes)
     {
         foreach (var some in paths.Chunk(DeletesAtOnce))
         {
             if (await HoldAsync(marked, ct) is not { } held) return null;
             marked = held;
             var options = new ParallelOptions { MaxDegreeOfParallelism = parallelism, CancellationToken = ct };
-            await Parallel.ForEachAsync(some, options, async (path, token) =>
+            await Parallel.ForEachAsync(some, options, async (path, _) =>
             {
                 if (IsSilent(held)) throw new StorageException($"Timed out deleting dataset '{marked.Dataset}'. Delete it again to remove the rest.") { MayHeal = true };
-                await store.DeleteAsync(DatasetFolders.Container, path, token);
+                await delete(path);
             });
         }
 
         return marked;
     }
-
-    // Each commit of a deletion has a table id of its own.
-    private async Task<bool> IsInLogAsync(DeltaSnapshot marked, CancellationToken ct) =>
-        await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.Commit(marked.Dataset, marked.Version), ct) is { } commit
-        && commit.AsSpan().IndexOf(Encoding.UTF8.GetBytes(marked.Metadata.Id)) >= 0;
 
     private bool IsSilent(DeltaSnapshot marked) => time.GetUtcNow() - marked.CommittedAt >= LongestSilence;
 }

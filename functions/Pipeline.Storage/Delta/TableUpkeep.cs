@@ -10,8 +10,6 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     private const int CommitsPerCheckpoint = 100;
     private const long BytesPerCheckpoint = 4 << 20;
 
-    private const int ParallelWrites = 16;
-
     // Checkpoints that are kept though no later version needs them: a reader may just be reading one.
     private const int CheckpointsKept = 2;
 
@@ -27,12 +25,15 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     /// <summary>How long earlier versions are retained by default.</summary>
     public TimeSpan Retention => retention.Time;
 
+    /// <summary>How long the entries of a deleted table keep their numbers taken.</summary>
+    public TimeSpan EntryRetention => Retention > LongestWrite ? Retention : LongestWrite;
+
     /// <summary>Writes a checkpoint where enough has happened since the last one, and removes the log that nobody needs any more.</summary>
     public async Task CheckpointAsync(DeltaSnapshot table, CancellationToken ct)
     {
         // What other programs keep in their logs beyond what is read here would be lost.
         if (!TableRules.IsMaintained(table) || table.IsStaged) return;
-        if (table.Version - (table.Checkpoint ?? 0) < CommitsPerCheckpoint && table.LogBytes < BytesPerCheckpoint) return;
+        if (table.Entry - (table.Checkpoint ?? table.Layout.FirstEntry) < CommitsPerCheckpoint && table.LogBytes < BytesPerCheckpoint) return;
         // Files that are not deleted yet stay known: their names tell them from uploads.
         if (!await HasRecentCheckpointAsync(table, ct) && await WriteAsync(table, table.Removed.Values, ct)) await CleanAsync(table, ct);
         log.Forget(table.Dataset);
@@ -80,10 +81,10 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     public async Task<int> RemoveOrphansAsync(DeltaSnapshot table, CancellationToken ct)
     {
         var known = table.Files.Keys.Concat(table.Removed.Keys).Select(k => DeltaPath.ToObject(table.Dataset, k.Path)).ToHashSet(StringComparer.Ordinal);
-        var (before, removed) = (time.GetUtcNow() - LongestWrite, 0);
+        var removed = 0;
         await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{table.Dataset}/", ct))
         {
-            if (!(DatasetFolders.IsTableFile(file.Path) || DatasetFolders.IsPart(file.Path)) || known.Contains(file.Path) || file.LastModified >= before) continue;
+            if (known.Contains(file.Path) || !IsAbandoned(file)) continue;
             await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
             await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, file.Path), ct);
             removed++;
@@ -91,6 +92,10 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
 
         return removed;
     }
+
+    /// <summary>Whether a file that no log has will never be committed.</summary>
+    public bool IsAbandoned(ObjectInfo file) =>
+        (DatasetFolders.IsTableFile(file.Path) || DatasetFolders.IsPart(file.Path)) && file.LastModified < time.GetUtcNow() - LongestWrite;
 
     /// <summary>Takes the content out of all of a table's log, so that only its latest version can be read. The commits stay as objects: who has read the log
     /// before, and writes to the table now, must find its next version taken.</summary>
@@ -103,12 +108,13 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         if (await log.FindAsync(seen.Dataset, ct) is not { } table || table.Metadata.Id != seen.Metadata.Id) return;
         TableRules.EnsureWritable(table, new TableChange("VACUUM"));
         if (!await WriteAsync(table, table.Removed.Values.Where(r => !gone.Contains(r.Path)), ct)) return;
-        var old = (await log.ListAsync(table.Dataset, ct)).Where(f => f.File.Version < table.Version || (f.File.Version == table.Version && !f.File.IsCheckpoint));
-        await Parallel.ForEachAsync(old, new ParallelOptions { MaxDegreeOfParallelism = ParallelWrites, CancellationToken = ct }, async (file, token) =>
-        {
-            if (file.File.IsCheckpoint) await store.DeleteAsync(DatasetFolders.Container, file.File.Path, token);
-            else await ErasedCommits.EraseAsync(store, table.Dataset, file.Info, token);
-        });
+        var folder = await DeltaLogListing.AllAsync(store, table.Dataset, ct);
+        var history = folder.EntriesOf(table.Layout.History);
+        var old = folder.Entries.Where(f => f.File.Version < table.Entry || (f.File.Version == table.Entry && !f.File.IsCheckpoint));
+        await Concurrent.ForEachAsync(old.Concat(history), file => file.File.IsCheckpoint
+            ? log.Writer.DeleteAsync(file.File.Path, ct) : log.Writer.EraseAsync(table.Dataset, file.Info, ct), ct);
+        var abandoned = folder.Start <= table.Entry ? folder.HistoryFiles.Except(history.Select(file => file.Info)) : [];
+        await Concurrent.ForEachAsync(abandoned, file => log.Writer.DeleteAsync(file.Path, ct), ct);
         log.Purge(table.Dataset);
     }
 
@@ -129,7 +135,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     // A cached snapshot does not know of the checkpoints that other instances have written.
     private async Task<bool> HasRecentCheckpointAsync(DeltaSnapshot table, CancellationToken ct) =>
         await DeltaLogListing.HintAsync(store, table.Dataset, ct) is { } last
-        && last > (table.Checkpoint ?? 0) && table.Version - last < CommitsPerCheckpoint
+        && last > (table.Checkpoint ?? 0) && table.Entry - last < CommitsPerCheckpoint
         && await store.FindAsync(DatasetFolders.Container, DeltaPath.Checkpoint(table.Dataset, last), ct) is not null;
 
     private bool IsRecent(ObjectInfo file, DeltaRemove tombstone) =>
@@ -141,14 +147,15 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     private async Task<bool> WriteAsync(DeltaSnapshot table, IEnumerable<DeltaRemove> known, CancellationToken ct)
     {
         var removed = known.ToList();
-        var path = await DeltaCheckpoint.StoreAsync(store, table, removed, ct);
+        var path = DeltaPath.Checkpoint(table.Dataset, table.Entry);
+        await log.Writer.WriteCheckpointAsync(path, table, removed, ct);
         if (!await log.HasAsync(table, ct))
         {
-            await store.DeleteAsync(DatasetFolders.Container, path, ct);
+            await log.Writer.DeleteAsync(path, ct);
             return false;
         }
 
-        await DeltaCheckpoint.WriteHintAsync(store, table, removed.Count, ct);
+        await log.Writer.WriteHintAsync(table, removed.Count, ct);
         return true;
     }
 
@@ -158,7 +165,9 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         var settings = table.Metadata.Configuration;
         if (bool.TryParse(settings.GetValueOrDefault("delta.enableExpiredLogCleanup"), out var isEnabled) && !isEnabled) return;
         if (_nextCleanup.TryGetValue(table.Dataset, out var due) && time.GetUtcNow() < due) return;
-        var files = await log.ListAsync(table.Dataset, ct);
+        var folder = await DeltaLogListing.AllAsync(store, table.Dataset, ct);
+        if (folder.Start > table.Entry) return;
+        var files = folder.AllEntries;
         if (files.Count > LongLog) _nextCleanup[table.Dataset] = time.GetUtcNow() + LongLogCleanupInterval;
         var before = time.GetUtcNow() - (Interval(settings.GetValueOrDefault("delta.logRetentionDuration")) ?? RetentionOf(table));
         var checkpoints = files.Where(f => f.File.IsCheckpoint).Select(f => f.File.Version).Distinct().Order().ToList();
@@ -168,7 +177,9 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         spare.ExceptWith(files.Where(f => f.File.IsCheckpoint && f.File.Version > first)
             .GroupBy(f => f.Info.LastModified.UtcDateTime.Date).Select(day => day.Max(f => f.File.Version)));
         foreach (var (file, _) in files.Where(f => f.File.Version < first || (f.File.IsCheckpoint && spare.Contains(f.File.Version))))
-            await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
+            await log.Writer.DeleteAsync(file.Path, ct);
+        foreach (var (file, _) in folder.EntriesOf(table.Layout.History).Where(_ => first >= table.Layout.FirstEntry))
+            await log.Writer.DeleteAsync(file.Path, ct);
     }
 
     // Delta writes "interval 7 days"; ISO 8601 is taken, too.

@@ -45,7 +45,7 @@ internal sealed class VersionReader(DatasetCatalog datasets)
     public static async Task<Succession?> FindSuccessionAsync(DeltaLog log, DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
     {
         if (past.Version == latest.Version) return null;
-        var next = await log.ReadCommitAsync(past.Dataset, past.Version + 1, ct);
+        var next = await log.ReadCommitAsync(past, past.Version + 1, ct);
         var at = next?.Max(action => action.CommitInfo?.Timestamp) ?? past.CommittedAt.ToUnixTimeMilliseconds();
         var lost = past.Columns.ExceptBy(latest.Columns.Select(one => one.Name), one => one.Name, StringComparer.OrdinalIgnoreCase);
         return new Succession(DateTimeOffset.FromUnixTimeMilliseconds(at), lost.Any());

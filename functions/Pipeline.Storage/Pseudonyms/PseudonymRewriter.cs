@@ -4,6 +4,9 @@ namespace Pipeline.Storage;
 public sealed class PseudonymRewriter(
     IObjectStore store, DatasetPseudonyms pseudonyms, PseudonymKeys keys, TableCommitter tables, DatasetListing listing, FooterReader footers, TimeProvider time)
 {
+    /// <summary>Marks a table whose pseudonymised columns have changed.</summary>
+    internal const string AppId = "pipeline.pseudonyms";
+
     /// <summary>Says which columns are pseudonymised from now on, and that the rows there are not yet.</summary>
     /// <exception cref="SchemaMismatchException">The dataset has rows, and no such column.</exception>
     internal async Task SetAsync(string dataset, IReadOnlyList<string> columns, CancellationToken ct)
@@ -31,9 +34,25 @@ public sealed class PseudonymRewriter(
         }
 
         await pseudonyms.KeepAsync(dataset, new PseudonymColumns(columns, IsPending: true), ct);
-        if (columns.Count == 0 || known.Columns.Count > 0) return;
-        // Who has looked before it was set may just be committing.
-        await Task.Delay(tables.SettlesFor, ct);
+        if (columns.Count > 0) await FenceAsync(dataset, ct);
+    }
+
+    // A writer that has read the earlier setting may be about to commit. It finds its entry taken, and reads the setting again.
+    private async Task FenceAsync(string dataset, CancellationToken ct)
+    {
+        var fence = new DeltaAction { Txn = new DeltaTransaction { AppId = AppId } };
+        while (await listing.Log.FindLastAsync(dataset, ct) is var last and not { IsDeleted: true })
+        {
+            if (last is not null)
+            {
+                if (await listing.Log.TryCommitAsync(dataset, last, "SET TBLPROPERTIES", [fence], ct) is not null) return;
+            }
+            else if (await tables.Deletion.MarkAsync(dataset, null, DeletionScope.Entries, ct) is { } marked)
+            {
+                await tables.Deletion.RemoveAsync(marked, ct);
+                return;
+            }
+        }
     }
 
     /// <summary>Pseudonymises rows, for some time. The next call goes on.</summary>

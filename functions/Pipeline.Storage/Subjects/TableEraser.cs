@@ -88,7 +88,7 @@ public sealed class TableEraser
     private async Task<SubjectTrace> AddCommitsAsync(SubjectTrace trace, DeltaSnapshot table, CancellationToken ct)
     {
         var reachesCreation = false;
-        await foreach (var (version, _, actions) in _listing.Log.HistoryAsync(table.Dataset, ct))
+        await foreach (var (version, _, actions) in _listing.Log.HistoryAsync(table, ct))
         {
             // Up to version 1.3, a rename started a new log.
             reachesCreation = version == 0 && !actions.Any(action => action.IsErased || action.CommitInfo?.Operation == "CLONE");

@@ -1,7 +1,7 @@
 namespace Pipeline.Storage;
 
 /// <summary>Decides whether a transaction's change to a table can follow what others have committed since, as in READ COMMITTED.</summary>
-internal sealed class ConflictCheck(DatasetCatalog catalog, SquashedCommit commit)
+internal sealed class ConflictCheck(DatasetCatalog catalog, TransactionRecord record, SquashedCommit commit)
 {
     private readonly StagedTable _table = commit.Table;
 
@@ -32,6 +32,7 @@ internal sealed class ConflictCheck(DatasetCatalog catalog, SquashedCommit commi
             return view == _table.View ? latest : throw TransactionStore.Conflict(_table.Name);
         }
 
+        foreach (var read in record.Reads.Where(read => read.Name == _table.Name)) await read.EnsureHoldsAsync(catalog.Log, latest, ct);
         var others = await catalog.Log.ActionsSinceAsync(latest, _checked, ct);
         if (others is null || await ConflictsAsync(latest, others, ct)) throw TransactionStore.Conflict(_table.Name);
         if (TableConstraints.Of(latest).Keys.Count > 0 && others.Any(action => action.Add?.DataChange == true))
@@ -46,6 +47,9 @@ internal sealed class ConflictCheck(DatasetCatalog catalog, SquashedCommit commi
 
     private async Task<bool> ConflictsAsync(DeltaSnapshot latest, IReadOnlyList<DeltaAction> others, CancellationToken ct)
     {
+        // Two loads of one file conflict, and a renamed table would lose a position.
+        var positions = others.Select(action => action.Txn?.AppId).OfType<string>().Where(app => app != TableLocks.AppId).ToHashSet();
+        if ((commit.Drops && positions.Count > 0) || commit.Actions.Any(action => positions.Contains(action.Txn?.AppId ?? ""))) return true;
         if (commit.Drops)
             return others.Any(action => action is { Add.DataChange: true } or { Remove.DataChange: true } or { MetaData: not null });
         if (commit.Replaces) return others.Any(action => action is not { Add: null, Remove: null, MetaData: null, Protocol: null });

@@ -3,7 +3,7 @@ namespace Pipeline.Storage;
 /// <summary>
 /// Locks the names without a table that a transaction changes: free ones, and those of plain views. A reservation is a log whose last
 /// commit says that the log is being deleted. So others see the name as it was, and whatever a dead transaction leaves is removed like any
-/// deletion. Replacing that commit publishes the name.
+/// deletion. The next entry publishes the name.
 /// </summary>
 internal sealed class NameReservations(IObjectStore store, DeltaLog log, TransactionStore transactions)
 {
@@ -40,41 +40,19 @@ internal sealed class NameReservations(IObjectStore store, DeltaLog log, Transac
         };
     }
 
-    /// <summary>Replaces a reservation by what its transaction has made of the name, unless somebody has done that.</summary>
+    /// <summary>Appends what a transaction has made of a reserved name, unless somebody has done that.</summary>
     public async Task PublishAsync(TransactionRecord record, SquashedCommit commit, DeltaSnapshot reservation, CancellationToken ct)
     {
         var name = reservation.Dataset;
-        var stored = await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(name, reservation.Version), ct);
-        if (stored is null || !await new StagedViews(store, log).TryPublishAsync(commit, reservation, ct)) return;
+        if (!await new StagedViews(store, log).TryPublishAsync(commit, reservation, ct)) return;
 
-        var actions = ActionsOf(commit, reservation);
-        var changesHistory = reservation.Files.Count > 0 && actions.Exists(action => action is not { Add: null, Remove: null });
-        var info = log.InfoOf(reservation, changesHistory ? "MERGE" : commit.Operation, record.Id) with { UserName = record.Owner };
-        using var lines = new MemoryStream(DeltaAction.Write(
-            [new DeltaAction { CommitInfo = info }, .. (commit with { Actions = actions }).At(info.Timestamp!.Value)]));
-        try
-        {
-            await store.WriteAsync(DatasetFolders.Container, stored.Path, lines, WriteCondition.IfMatch(stored.ETag), ct);
-        }
-        catch (ConditionFailedException)
-        {
-            return;
-        }
-
-        log.Forget(name);
-        if (commit.Drops) return;
+        var info = log.InfoOf(reservation, commit.Operation, record.Id) with { UserName = record.Owner };
+        // Version 1.4 put the history of a renamed table before its reservation.
+        var earlier = reservation.Files.Values.ExceptBy(commit.Added.Select(file => file.Key), file => file.Key)
+            .Select(file => TableCommitter.Removal(file, dataChange: true, info.Timestamp!.Value));
+        var published = await log.TryWriteAsync(name, reservation, info, [.. commit.At(info.Timestamp!.Value), .. earlier], ct);
+        if (published is null || commit.Drops) return;
         if (commit.Table.View is not null) await store.DeleteAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
         await SuccessMarkers.WriteAsync(store, name, ct);
-    }
-
-    // The reservation of a renamed table follows its history, which has most of its files already.
-    private static List<DeltaAction> ActionsOf(SquashedCommit commit, DeltaSnapshot reservation)
-    {
-        var live = commit.Added.Select(file => file.Key).ToHashSet();
-        return
-        [
-            .. commit.Actions.Where(one => (one.Add?.Key ?? one.Remove?.Key) is not { } key || !reservation.Files.ContainsKey(key)),
-            .. reservation.Files.Values.Where(file => !live.Contains(file.Key)).Select(file => TableCommitter.Removal(file, true, now: 0)),
-        ];
     }
 }

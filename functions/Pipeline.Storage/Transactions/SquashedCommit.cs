@@ -44,20 +44,23 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
         {
             files.RemoveAdded();
             var view = StagedViews.Of(metadata!.MetaData);
-            var marker = metadata.MetaData! with { Configuration = TableDeletion.SettingsOf(ScopeOf(table, view)) };
+            var marker = TableDeletion.WithScope(metadata.MetaData!, ScopeOf(table, view));
             return new SquashedCommit(table, "DELETE", [protocol!, new() { MetaData = marker }, .. files.Actions]) { View = view };
         }
 
         var lastDrop = commits.FindLastIndex(own => own.Exists(one => one.MetaData?.Configuration.ContainsKey(TableRules.Deleted) == true));
         var operations = commits.Skip(lastDrop + 1).Select(actions => actions[0].CommitInfo!.Operation!).Distinct().ToList();
-        var squashed = new SquashedCommit(table, operations[0], [.. new[] { protocol, metadata }.OfType<DeltaAction>(), .. files.Actions]);
+        var positions = commits.Skip(lastDrop + 1).SelectMany(actions => actions).Where(action => action.Txn is not null)
+            .Reverse().DistinctBy(action => action.Txn!.AppId);
+        var squashed = new SquashedCommit(
+            table, operations[0], [.. new[] { protocol, metadata }.OfType<DeltaAction>(), .. positions, .. files.Actions]);
         if (table.IsReserved) return squashed;
         return lastDrop >= 0 ? squashed with { Operation = TableReplacement.Operation, Replaces = true }
             : squashed with { Operation = OperationOf(operations, files.ConvertsFiles) };
     }
 
-    /// <summary>The actions with tombstones from which the retention counts.</summary>
-    public List<DeltaAction> At(long now) => [.. Actions.Select(action => action.Remove is { } file
+    /// <summary>The actions with tombstones from which the retention counts. Those that a renamed table brings keep their times.</summary>
+    public List<DeltaAction> At(long now) => [.. Actions.Select(action => action.Remove is { } file && !Table.IsReserved
         ? new DeltaAction { Remove = file with { DeletionTimestamp = Math.Max(now, file.DeletionTimestamp ?? 0) } } : action)];
 
     private static DeletionScope ScopeOf(StagedTable table, ViewDefinition? view) => (table, view) switch
@@ -91,6 +94,7 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
         public void Add(DeltaAdd file)
         {
             file = AddedRows.SkipIntermediate(file, _everAdded) with { DataChange = file.DataChange || convertsFiles };
+            _removed.Remove(file.Key);
             _everAdded[AddedRows.IdOf(file.Path)] = _added[file.Key] = file;
         }
 

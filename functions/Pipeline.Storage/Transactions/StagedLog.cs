@@ -4,7 +4,7 @@ namespace Pipeline.Storage;
 
 /// <summary>
 /// The logs of tables as the current <see cref="TransactionScope"/> sees them. A table that the transaction has changed is the version at
-/// its first change, followed by the staged commits.
+/// the start of its statement, followed by the staged commits.
 /// </summary>
 internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionStore transactions)
 {
@@ -20,7 +20,7 @@ internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionSto
         if (latest.Metadata.Id != table.Id) throw TransactionStore.Conflict(table.Name);
         var commits = record.CommitsOf(table.Name);
         DeltaSnapshot? cached = null;
-        var known = commits.FindLastIndex(commit => _snapshots.TryGet(record.PathOf(commit), out cached)) + 1;
+        var known = commits.FindLastIndex(commit => _snapshots.TryGet(KeyOf(record, commit), out cached)) + 1;
         if (known == commits.Count) return cached!;
 
         var state = new DeltaState(cached ?? await ReadBaseAsync(latest, table, ct));
@@ -85,17 +85,15 @@ internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionSto
         };
         if (before.Version != table.Version + record.CommitsOf(name).Count) return null;
 
-        var commit = new StagedCommit(name, scope.Job!, TransactionScope.NewId()) { Effect = EffectOf(before, actions), Origin = origin };
-        using var lines = new MemoryStream(DeltaAction.Write(actions));
-        await store.WriteAsync(DatasetFolders.Container, record.PathOf(commit), lines, WriteCondition.None, ct);
-        var staged = await transactions.TryWriteAsync(
-            record with { Tables = [.. record.Tables.Union([table])], Commits = [.. record.Commits, commit] }, ct);
-        scope.Keep(staged);
-        if (staged is null)
+        var commit = new StagedCommit(name, scope.Job!, TransactionScope.NewId())
         {
-            await store.DeleteAsync(DatasetFolders.Container, record.PathOf(commit), ct);
-            return null;
-        }
+            Effect = EffectOf(before, actions),
+            Origin = origin,
+            OwnsFiles = actions.All(action => action.Add is not { Key: var key } || !before.Files.ContainsKey(key)),
+        };
+        var staged = await transactions.TryAppendAsync(record with { Tables = [.. record.Tables.Union([table])] }, commit, actions, ct);
+        scope.Keep(staged);
+        if (staged is null) return null;
 
         var state = new DeltaState(before);
         foreach (var action in actions) state.Apply(action);
@@ -105,6 +103,9 @@ internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionSto
     /// <summary>The value of <see cref="StagedTable.Pseudonyms"/>.</summary>
     public static async Task<string?> PseudonymsOfAsync(IObjectStore store, string dataset, CancellationToken ct) =>
         (await store.FindAsync(DatasetFolders.Container, DatasetPseudonyms.PathOf(dataset), ct))?.ETag;
+
+    private static string KeyOf(TransactionRecord record, StagedCommit commit) =>
+        $"{record.PathOf(commit)}@{record.Find(commit.Table)!.Version}";
 
     private static StagedEffect EffectOf(DeltaSnapshot before, IReadOnlyList<DeltaAction> actions)
     {
@@ -135,8 +136,8 @@ internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionSto
         var commits = record.CommitsOf(table.Name);
         var at = DateTimeOffset.FromUnixTimeMilliseconds(last[0].CommitInfo!.Timestamp!.Value);
         var snapshot = new DeltaSnapshot(table.Name, table.Version + commits.Count, at, state) { IsStaged = true };
-        _snapshots.AddOrUpdate(record.PathOf(commits[^1]), snapshot);
-        if (commits is [.., var previous, _]) _snapshots.TryRemove(record.PathOf(previous));
+        _snapshots.AddOrUpdate(KeyOf(record, commits[^1]), snapshot);
+        if (commits is [.., var previous, _]) _snapshots.TryRemove(KeyOf(record, previous));
         return snapshot;
     }
 }

@@ -3,7 +3,7 @@ using Pipeline.Sql;
 namespace Pipeline.Storage;
 
 /// <summary>Stages views, drops and renames, and does what they need before a COMMIT decides. A statement may run twice.</summary>
-internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing listing, TimeProvider time, TimeSpan settlesFor)
+internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing listing, TimeProvider time)
 {
     private readonly DeltaLog _log = catalog.Log;
     private readonly TableDeletion _deletion = new(catalog.Store, listing, time);
@@ -11,7 +11,8 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
     /// <summary>Whether a table is only its log and its data files, so that it can give up or take over a name in a transaction.</summary>
     public async Task<bool> IsMovableAsync(DeltaSnapshot table, CancellationToken ct) =>
         Relation.Of(table) is DeltaTable && TableCopy.IsPossible(table) && table.Protocol.MinReaderVersion == 1
-        && table.Transactions.Keys.All(app => app == TableLocks.AppId || app.StartsWith(TableCopy.AppId, StringComparison.Ordinal))
+        && table.Transactions.Keys.All(app => app is TableLocks.AppId or PseudonymRewriter.AppId
+            || app.StartsWith(TableCopy.AppId, StringComparison.Ordinal))
         && (await TableCopy.SettingsOfAsync(catalog.Store, table.Dataset, ct)).Count == 0;
 
     /// <summary>Creates or replaces a view.</summary>
@@ -27,17 +28,17 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
     {
         // Only now does the table have the sources that the transaction has given it.
         await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(name), ct);
-        var actions = TableDeletion.Actions(DeletionScope.Folder);
         while (await _log.FindAsync(name, ct) is { } table)
         {
+            var actions = TableDeletion.ActionsAfter(table, DeletionScope.Folder);
             if (await _log.TryCommitAsync(name, table, "DELETE", actions, ct) is not null) return;
         }
 
-        await StageAsync(name, "DELETE", actions, null, ct);
+        await StageAsync(name, "DELETE", TableDeletion.Actions(DeletionScope.Folder), null, ct);
     }
 
     /// <summary>Renames a table or a view. A table's current files are copied now, and its history by the COMMIT.</summary>
-    public async Task RenameAsync(string name, string newName, CancellationToken ct)
+    public async Task RenameAsync(string name, string newName, CancellationToken ct, params DeltaAction[] marks)
     {
         if (await HasStagedAsync(name, ct)) return;
         var record = await _log.Staged.RunningAsync(ct);
@@ -57,7 +58,7 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         }
 
         var actions = await new TableCopy(catalog, table, newName, record.Id).CopyLatestAsync(ct);
-        await StageAsync(newName, "CLONE", actions, record.OriginOf(name), ct);
+        await StageAsync(newName, "CLONE", [.. actions, .. marks], record.OriginOf(name), ct);
         await DropAsync(name, ct);
     }
 
@@ -67,13 +68,13 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
     {
         var renames = record.Tables.Select(table => (Table: table, record.DefinitionOf(table.Name)?.Origin))
             .Where(rename => rename.Origin is not null && rename.Origin.Name != rename.Table.Name).ToList();
-        foreach (var old in commits.Where(commit => LosesRelation(record, commit)).Select(commit => commit.Table))
+        foreach (var old in commits.Where(commit => LosesRelation(record, commit)).Select(commit => commit.Table).ToList())
         {
             var successor = renames.Find(rename => rename.Origin == new RenameOrigin(old.Name, IsCommitted: true)).Table;
             if (successor is null || !(old.IsReserved || successor.IsReserved))
-                warnings.AddRange((await new RecycleBin(catalog, listing, time, settlesFor).RetainAsync(old.Name, ct)).Warnings);
+                warnings.AddRange((await new RecycleBin(catalog, listing, time).RetainAsync(old.Name, ct)).Warnings);
             else if (!old.IsReserved)
-                record = await MoveHistoryAsync(record, old, successor, ct);
+                record = await MoveHistoryAsync(record, old, commits.Find(commit => commit.Table == successor)!, ct);
         }
 
         foreach (var (table, origin) in renames)
@@ -93,7 +94,7 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         {
             if (await _log.FindHeadAsync(table.Name, ct) is { } head && head.Metadata.Id == table.Id
                 && await _deletion.MarkAsync(table.Name, head, DeletionScope.Log, ct) is { } marked)
-                await _deletion.RemoveAsync(marked, settlesFor, ct);
+                await _deletion.RemoveAsync(marked, ct);
         }, ct);
 
     // A table that another replaces stays in the history of its name.
@@ -102,13 +103,17 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         : commit.Drops;
 
     private async Task<TransactionRecord> MoveHistoryAsync(
-        TransactionRecord record, StagedTable old, StagedTable successor, CancellationToken ct)
+        TransactionRecord record, StagedTable old, SquashedCommit successor, CancellationToken ct)
     {
-        var copy = new TableCopy(catalog, await _log.Staged.ReadBaseAsync(old, ct), successor.Name, record.Id);
+        var table = await _log.Staged.ReadBaseAsync(old, ct);
+        var copy = new TableCopy(catalog, table, successor.Table.Name, record.Id);
+        var info = _log.InfoOf(table, successor.Operation, record.Id) with { UserName = record.Owner };
+        // It is staged before the files are copied, so that a rollback finds them.
+        var commit = new StagedCommit(successor.Table.Name, record.Id, TransactionScope.NewId());
+        List<DeltaAction> actions = [new() { CommitInfo = info }, .. copy.Log.Attach(info, successor.Actions)];
+        record = await _log.Transactions.TryAppendAsync(record, commit, actions, ct) ?? throw TransactionStore.Ended();
         await copy.CopyFilesAsync(ct);
-        // Nobody revokes the reservations of a transaction that has just made a step.
-        record = await _log.Transactions.TryWriteAsync(record, ct) ?? throw TransactionStore.Ended();
-        await copy.WriteHistoryAsync(await _log.Staged.ReadBaseAsync(successor, ct), ct);
+        await copy.Log.WriteHistoryAsync(info, successor.Actions, ct);
         return record;
     }
 
@@ -126,7 +131,7 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         {
             var last = await _log.FindLastAsync(name, ct);
             if (last is { IsDeleted: false }) throw TransactionStore.Conflict(name);
-            if (last is not null && !StagedLog.IsVacant(last)) await _deletion.FinishAsync(last, settlesFor, ct);
+            if (last is not null && !StagedLog.IsVacant(last)) await _deletion.FinishAsync(last, ct);
             else await catalog.Names.CreateAsync(name, () => _log.Staged.TryStageOnVacantAsync(name, commit, origin, ct), ct);
         }
     }

@@ -119,7 +119,7 @@ internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionSt
 
     private async Task<string?> OwnerOfAsync(DeltaSnapshot locked, CancellationToken ct)
     {
-        var id = (await log.ReadCommitAsync(locked.Dataset, locked.Version, ct))?.FirstOrDefault()?.CommitInfo?.TxnId ?? "";
+        var id = (await log.ReadCommitAsync(locked, locked.Version, ct))?.FirstOrDefault()?.CommitInfo?.TxnId ?? "";
         return id.StartsWith(LockPrefix, StringComparison.Ordinal) && TransactionScope.IsId(id[LockPrefix.Length..])
             ? id[LockPrefix.Length..] : null;
     }

@@ -8,6 +8,10 @@ internal static class TableReplacement
 {
     public const string Operation = "CREATE OR REPLACE TABLE AS SELECT";
 
+    // Other engines rely on these for as long as the log goes on.
+    private static readonly string[] s_ofLog =
+        ["delta.enableChangeDataFeed", "delta.logRetentionDuration", "delta.deletedFileRetentionDuration", "delta.enableExpiredLogCleanup"];
+
     /// <summary>The actions that create a table, changed so that they continue the log of a committed one.</summary>
     public static List<DeltaAction> Continue(DeltaSnapshot old, IReadOnlyList<DeltaAction> actions)
     {
@@ -20,6 +24,7 @@ internal static class TableReplacement
         {
             [TableLineage.Setting] = (lineage with { IsIncomplete = lineage.IsIncomplete || own.IsIncomplete }).ToJson(),
         };
+        foreach (var (name, value) in old.Metadata.Configuration.IntersectBy(s_ofLog, setting => setting.Key)) settings.TryAdd(name, value);
         FormerColumns.Record(old, created.Columns, settings);
         settings.Remove(TableRules.Creator);
         if (TableRules.CreatorOf(old) is { } creator) settings[TableRules.Creator] = creator;
@@ -27,7 +32,7 @@ internal static class TableReplacement
         [
             .. actions.Where(action => action is { Protocol: null, MetaData: null }),
             new() { Protocol = TableConstraints.Of(created).Require(old.Protocol) },
-            new() { MetaData = created.Metadata with { Id = old.Metadata.Id, Configuration = settings } },
+            new() { MetaData = old.Layout.RecordIn(created.Metadata with { Id = old.Metadata.Id, Configuration = settings }) },
         ];
     }
 }

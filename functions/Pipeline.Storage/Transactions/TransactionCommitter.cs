@@ -22,7 +22,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             commits.AddRange(checks.Select(check => check.Commit));
             var redefined = commits.Where(commit => commit.Metadata is not null).Select(commit => commit.Table.Name);
             var review = await catalog.Access.BeginReviewAsync([.. redefined], ct);
-            record = await transactions.Relations.PrepareAsync(record, commits, warnings, ct);
+            record = await PrepareAsync(record, checks, commits, warnings, ct);
             // From here on, a client that goes away must not leave tables locked.
             record = await DecideAsync(record, checks, CancellationToken.None);
             await FinishAsync(record, commits, warnings, CancellationToken.None);
@@ -54,7 +54,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         foreach (var table in record.Tables.OrderBy(table => table.Name, StringComparer.Ordinal))
         {
             var commit = await _locks.ReadAsync(record, table.Name, ct) ?? throw TransactionStore.Conflict(table.Name);
-            var check = new ConflictCheck(catalog, commit);
+            var check = new ConflictCheck(catalog, record, commit);
             await check.CheckFilesAsync(ct);
             await check.CheckLatestAsync(ct);
             checks.Add(check);
@@ -62,6 +62,38 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
 
         return checks;
     }
+
+    // Updates the commits of the tables that get a history.
+    private async Task<TransactionRecord> PrepareAsync(
+        TransactionRecord record, List<ConflictCheck> checks, List<SquashedCommit> commits, List<string> warnings, CancellationToken ct)
+    {
+        try
+        {
+            var prepared = await transactions.Relations.PrepareAsync(record, commits, warnings, ct);
+            foreach (var name in prepared.Commits.Skip(record.Commits.Count).Select(commit => commit.Table))
+            {
+                commits[commits.FindIndex(commit => commit.Table.Name == name)] =
+                    await _locks.ReadAsync(prepared, name, ct) ?? throw TransactionStore.Conflict(name);
+            }
+
+            return prepared;
+        }
+        catch (StorageException e) when (e is ObjectNotFoundException or DeltaException)
+        {
+            // A table that was being copied may have been dropped.
+            foreach (var check in checks) await check.CheckLatestAsync(ct);
+            throw;
+        }
+    }
+
+    // This follows the locking of the changed tables. To wait for the lock of another transaction could be a deadlock.
+    private Task CheckReadsAsync(TransactionRecord record, CancellationToken ct) =>
+        Concurrent.ForEachAsync(record.Reads.Where(read => record.Find(read.Name) is not { IsReserved: false }), async read =>
+        {
+            var latest = await catalog.Log.FindAsync(read.Name, ct);
+            if (latest is not null && TableLocks.IsLock(latest)) throw TransactionStore.Conflict(read.Name);
+            await read.EnsureHoldsAsync(catalog.Log, latest, ct);
+        }, ct);
 
     private async Task<TransactionRecord> DecideAsync(TransactionRecord record, List<ConflictCheck> checks, CancellationToken ct)
     {
@@ -77,6 +109,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             }
         }
 
+        await CheckReadsAsync(record, ct);
         if (checks.Count == 0 || record.IsOneCommit()) return record;
         record = await _records.TryWriteAsync(record with { State = TransactionState.Committed }, ct) ?? throw TransactionStore.Ended();
         CommitTracker.MarkCommitted();
@@ -98,7 +131,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             var table = await catalog.Log.FindHeadAsync(commit.Table.Name, ct);
             if (table?.Metadata.Id == commit.Table.Id) await listing.Upkeep.CheckpointAsync(table, ct);
             if (commit.Drops && table?.Metadata.Id == commit.Metadata!.Id)
-                await new TableDeletion(catalog.Store, listing, time).RemoveAsync(table, transactions.SettlesFor, ct);
+                await new TableDeletion(catalog.Store, listing, time).RemoveAsync(table, ct);
             if (commit is { Drops: false, Table.View: not null } && table?.Metadata.Id == commit.Metadata!.Id)
                 await catalog.Store.DeleteAsync(DatasetFolders.Container, ViewFiles.PathOf(table.Dataset), ct);
         }, ct);

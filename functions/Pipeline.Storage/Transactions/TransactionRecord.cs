@@ -19,7 +19,7 @@ internal enum TransactionState
     Aborted,
 }
 
-/// <summary>A table as it was when a transaction first changed it.</summary>
+/// <summary>A table that a transaction has changed.</summary>
 /// <param name="Name">Its dataset.</param>
 /// <param name="Id">Its Delta id.</param>
 /// <param name="Version">The version that the staged commits follow.</param>
@@ -51,11 +51,14 @@ internal sealed record RenameOrigin(string Name, bool IsCommitted);
 
 /// <summary>A Delta commit that only its transaction sees.</summary>
 /// <param name="Table">Its dataset.</param>
-/// <param name="Job">The job that has made it.</param>
+/// <param name="Job">The job that has made it, or the transaction's id for the history that its COMMIT adds.</param>
 /// <param name="File">The name of its file.</param>
 internal sealed record StagedCommit(string Table, string Job, string File)
 {
     public StagedEffect Effect { get; init; }
+
+    /// <summary>Whether no other commit has the files that it adds. In version 1.4, writers shared the files that they converted.</summary>
+    public bool OwnsFiles { get; init; }
 
     /// <summary>Null unless what it creates has had another name.</summary>
     public RenameOrigin? Origin { get; init; }
@@ -78,6 +81,9 @@ internal sealed record TransactionRecord(string Id, string? Owner)
 
     /// <summary>The commits of all tables, in their order.</summary>
     public IReadOnlyList<StagedCommit> Commits { get; init; } = [];
+
+    /// <summary>The tables that nobody else may change until its COMMIT.</summary>
+    public IReadOnlyList<ReadVersion> Reads { get; init; } = [];
 
     /// <summary>How many commits it had at each savepoint.</summary>
     public IReadOnlyDictionary<string, int> Savepoints { get; init; } = new Dictionary<string, int>();
@@ -104,7 +110,8 @@ internal sealed record TransactionRecord(string Id, string? Owner)
     public RenameOrigin OriginOf(string name) => DefinitionOf(name)?.Origin ?? new(name, IsCommitted: DefinitionOf(name) is null);
 
     /// <summary>Whether one new version of one table is all that it publishes, so that it needs no locks.</summary>
-    public bool IsOneCommit() => Tables is [{ IsReserved: false } only] && DefinitionOf(only.Name)?.Effect != StagedEffect.CreatesView;
+    public bool IsOneCommit() => Tables is [{ IsReserved: false } only] && DefinitionOf(only.Name)?.Effect != StagedEffect.CreatesView
+        && Reads.All(read => read.Name == only.Name);
 
     public string PathOf(StagedCommit commit) => $"{commit.Table}/{Folder}/{Id}/{commit.File}.json";
 }

@@ -43,6 +43,10 @@ internal sealed partial class TransactionScope : IDisposable
     /// <summary>Reads in a transaction until it is disposed, or the calling asynchronous method ends.</summary>
     public static TransactionScope Enter(TransactionRecord record) => s_current.Value = new(record.Id) { _record = record };
 
+    /// <summary>The same for its running statement, whose commits are staged.</summary>
+    public static TransactionScope EnterStatement(TransactionRecord record) =>
+        s_current.Value = new(record.Id) { _record = record, Job = record.RunningJob, Stages = true };
+
     /// <summary>Runs in the transaction of a job, if it has one, until the calling asynchronous method ends.</summary>
     public static void EnterJob(string jobId) => s_current.Value = Suffix().Match(jobId) is { Success: true, Groups: var groups }
         ? new(groups["id"].Value) { Job = jobId, Stages = groups["mode"].Value == "w" } : null;

@@ -17,9 +17,9 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
         await store.FindJsonAsync<TransactionRecord>(Container, Prefix + id, JsonSerializerOptions.Web, ct) is var (record, etag)
             ? record with { ETag = etag } : null;
 
-    /// <summary>The ids of all transactions.</summary>
-    public async Task<List<string>> ListAsync(CancellationToken ct) =>
-        await store.ListAsync(Container, Prefix, ct).Select(file => file.Path[Prefix.Length..]).ToListAsync(ct);
+    /// <summary>The ids of the transactions that start with a prefix.</summary>
+    public async Task<List<string>> ListByPrefixAsync(string prefix, CancellationToken ct) =>
+        await store.ListAsync(Container, Prefix + prefix, ct).Select(file => file.Path[Prefix.Length..]).ToListAsync(ct);
 
     /// <summary>The ids of the transactions that have staged commits of a table.</summary>
     public async Task<List<string>> ListAsync(string table, CancellationToken ct) =>
@@ -40,6 +40,17 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
         {
             return await FindAsync(record.Id, ct) is { } stored && stored.Revision == record.Revision ? stored : null;
         }
+    }
+
+    /// <summary>The same with one more staged commit.</summary>
+    public async Task<TransactionRecord?> TryAppendAsync(
+        TransactionRecord record, StagedCommit commit, IEnumerable<DeltaAction> actions, CancellationToken ct)
+    {
+        using var lines = new MemoryStream(DeltaAction.Write(actions));
+        await store.WriteAsync(Container, record.PathOf(commit), lines, WriteCondition.None, ct);
+        var appended = await TryWriteAsync(record with { Commits = [.. record.Commits, commit] }, ct);
+        if (appended is null) await store.DeleteAsync(Container, record.PathOf(commit), ct);
+        return appended;
     }
 
     /// <summary>Whether its COMMIT may still be running.</summary>
@@ -71,9 +82,10 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
         {
             var actions = await ReadAsync(record, commit, ct) ?? [];
             var paths = actions.Select(action => action.Add?.Path ?? action.Remove?.Path).OfType<string>()
-                .Where(path => path.Contains(commit.Job, StringComparison.Ordinal));
-            // The copies of a rename are not named after their job.
-            if (commit.Effect == StagedEffect.CreatesTable) paths = paths.Union(actions.Select(one => one.Add?.Path).OfType<string>());
+                .Where(path => commit.Job == record.Id || path.Contains(commit.Job, StringComparison.Ordinal));
+            // Converted files and the copies of a rename are not named after their job.
+            if (commit.OwnsFiles || commit.Effect == StagedEffect.CreatesTable)
+                paths = paths.Union(actions.Select(action => action.Add?.Path).OfType<string>().Where(DatasetFolders.IsTableFile));
             foreach (var path in paths)
                 await AttemptFiles.DeleteAsync(store, commit.Table, DeltaPath.ToObject(commit.Table, path), ct);
             await store.DeleteAsync(Container, record.PathOf(commit), ct);

@@ -8,11 +8,8 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
 
     private readonly TransactionStore _records = catalog.Log.Transactions;
 
-    /// <inheritdoc cref="TableCommitter.SettlesFor"/>
-    public TimeSpan SettlesFor { get; init; } = TableDeletion.DefaultSettlesFor;
-
     /// <summary>Stages what happens to names.</summary>
-    public StagedRelations Relations => new(catalog, listing, time, SettlesFor);
+    public StagedRelations Relations => new(catalog, listing, time);
 
     private TransactionCommitter Committer => new(catalog, listing, time, this);
 
@@ -23,6 +20,33 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
     /// <summary>Makes a job the running statement of a transaction. A record that is not stored yet begins one.</summary>
     public Task<TransactionRecord> StartJobAsync(TransactionRecord record, string jobId, CancellationToken ct) =>
         WriteAsync(record with { RunningJob = jobId }, ct);
+
+    /// <summary>Puts the staged commits after what others have committed, so that the next statement sees that too.</summary>
+    /// <exception cref="StorageException">They conflict with it.</exception>
+    public async Task<TransactionRecord> RebaseAsync(TransactionRecord record, CancellationToken ct)
+    {
+        TransactionScope.Leave();
+        var tables = await Concurrent.SelectAsync(record.Tables, async table =>
+        {
+            if (table.IsReserved || record.DefinitionOf(table.Name) is not null) return table;
+            if ((await catalog.Log.FindAsync(table.Name, ct))?.Version == table.Version) return table;
+            var commit = await catalog.Log.Locks.ReadAsync(record, table.Name, ct) ?? throw TransactionStore.Conflict(table.Name);
+            return table with { Version = (await new ConflictCheck(catalog, record, commit).CheckLatestAsync(ct)).Version };
+        }, ct);
+        return tables.SequenceEqual(record.Tables) ? record : await WriteAsync(record with { Tables = tables }, ct);
+    }
+
+    /// <summary>Adds the tables among some names to a transaction's <see cref="TransactionRecord.Reads"/>, before they are read.</summary>
+    public async Task<TransactionRecord> AddReadsAsync(TransactionRecord record, IEnumerable<string> names, CancellationToken ct)
+    {
+        TransactionScope.Leave();
+        var added = names.Where(name => ObjectName.IsSegment(name) && !ConnectedName.Is(name) && record.DefinitionOf(name) is null)
+            .Except(record.Reads.Select(read => read.Name)).ToList();
+        var tables = await Concurrent.SelectAsync(added, name => catalog.Log.FindAsync(name, ct), ct);
+        var reads = tables.OfType<DeltaSnapshot>()
+            .Select(table => new ReadVersion(table.Dataset, table.Metadata.Id, record.Find(table.Dataset)?.Version ?? table.Version)).ToList();
+        return reads.Count == 0 ? record : await WriteAsync(record with { Reads = [.. record.Reads, .. reads] }, ct);
+    }
 
     public Task SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) =>
         WriteAsync(record with { Savepoints = new Dictionary<string, int>(record.Savepoints) { [savepoint] = record.Commits.Count } }, ct);
@@ -84,7 +108,7 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
     /// <summary>Ends the transactions whose clients have gone away without doing that.</summary>
     public async Task ExpireAsync(CancellationToken ct)
     {
-        foreach (var id in await _records.ListAsync(ct))
+        foreach (var id in await _records.ListByPrefixAsync("", ct))
         {
             if (await _records.FindAsync(id, ct) is not { } record || _records.IsCommitting(record)) continue;
             if (record.State != TransactionState.Open || time.GetUtcNow() - record.UpdatedAt > s_idleTimeout)

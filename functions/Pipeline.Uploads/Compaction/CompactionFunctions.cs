@@ -51,8 +51,10 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
 
     internal Task ExpireTemporaryTablesAsync(CancellationToken ct) => TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), ct);
 
-    internal Task ExpireDroppedTablesAsync(CancellationToken ct) =>
-        new RecycleBin(datasets, listing, time, TableDeletion.DefaultSettlesFor).ExpireAsync(ct);
+    internal Task ExpireDroppedTablesAsync(CancellationToken ct) => new RecycleBin(datasets, listing, time).ExpireAsync(ct);
+
+    internal Task ExpireVacantLogsAsync(CancellationToken ct) =>
+        new TableDeletion(datasets.Store, listing, time).ExpireAsync(datasets.Relations, ct);
 
     internal Task ExpireRowsAsync(CancellationToken ct) =>
         ForEachDatasetAsync("remove expired rows from", dataset => retention.SweepAsync(dataset.Name, ct), ct);

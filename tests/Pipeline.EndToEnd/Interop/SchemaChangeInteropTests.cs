@@ -34,6 +34,20 @@ public sealed class SchemaChangeInteropTests
         await RunAsync("truncate u");
         await AssertAsync("u", "count(id)", "0");
 
+        // These continue the log of an earlier table, or of a reservation.
+        await RunAsync("create table t as select 8 as n");
+        await AssertAsync("t", "*", "8");
+        await RunAsync("drop table t");
+        await RunAsync("undrop table t");
+        await RunAsync("begin; create table w as from t; commit");
+        foreach (var table in (string[])["t", "w"])
+        {
+            await engines.RunAsync("delta-rs append", Path.Combine(app.Root, "store", "datasets", table), folder["read.parquet"]);
+        }
+
+        await RunAsync("insert into t select n + 1 from w");
+        await AssertAsync("t", "*", "8 8 9 9");
+
         Task RunAsync(string query) => app.RunAsync(JsonSerializer.Serialize(new { kind = "batch", name = "change", query }));
 
         async Task AssertAsync(string table, string columns, string expected)

@@ -19,8 +19,7 @@ internal sealed class DatasetBed : IDisposable
         Footers = new FooterReader(Store);
         Listing = new DatasetListing(Store, time);
         Catalog = new DatasetCatalog(Store, Listing, Footers);
-        Tables = new TableCommitter(Store, Listing, Catalog, time ?? TimeProvider.System, null, DatasetPseudonyms.FromEnvironment(Store))
-        { SettlesFor = TimeSpan.Zero };
+        Tables = new TableCommitter(Store, Listing, Catalog, time ?? TimeProvider.System, null, DatasetPseudonyms.FromEnvironment(Store));
         Compactor = new DatasetCompactor(Store, Tables, Listing, Catalog, Footers, new ParquetFetcher(Store, Footers), time ?? TimeProvider.System);
     }
 

@@ -286,7 +286,7 @@ public sealed class DatasetWriterTests : IDisposable
             await _bed.Tables.CommitAsync("d", _ => new TableChange("WRITE") { Columns = [new("y", "BIGINT")], IsWhole = true }, s_ct);
             Assert.Equal("y", Assert.Single((await _bed.Catalog.FindAsync("d", s_ct)).Columns).Name);
             await remover.RemoveAsync("d", s_ct);
-            Assert.Empty(await _bed.Store.ListAsync("datasets", "", s_ct).ToListAsync());
+            Assert.Empty(await StoredData.PathsAsync(_bed.Store));
             await Assert.ThrowsAsync<NotFoundException>(() => remover.RemoveAsync("d", s_ct));
             if (!killed)
             {

@@ -55,7 +55,9 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
         await _bed.SqlAsync("drop view big purge");
         await _bed.SqlAsync("drop materialized view if exists kept purge");
 
-        Assert.Equal(["Sold"], Entries);
+        Assert.Equal(["Sold"], (await StoredData.PathsAsync(_store)).Select(path => path.Split('/')[0]).Distinct());
+        await _bed.SqlAsync("create table kept as select 7 as n");
+        Assert.Equal("7", await _bed.SqlAsync("from kept"));
     }
 
     [Theory]

@@ -76,7 +76,7 @@ public sealed class FreshnessTests : IDisposable
     private async Task<DateTimeOffset> WriteAsync(string sql)
     {
         await RunAsync(sql);
-        return (await _bed.Get<DatasetCatalog>().Log.HistoryAsync("t", default).FirstAsync()).At;
+        return (await _bed.Get<DatasetCatalog>().HistoryAsync("t", 1, default))[0].At;
     }
 
     private Task<IReadOnlyDictionary<string, FreshnessView>> ReadAsync(DateTimeOffset now) =>

@@ -48,11 +48,7 @@ public sealed class RelationCatalogTests : IDisposable
     public async Task ListViews_AfterRandomCreationsCopiesAndLossesOfMarkers_EqualsAScanOfAllNames()
     {
         var random = new Random(77);
-        var tables = new TableCommitter(
-            Store, _bed.Get<DatasetListing>(), _bed.Get<DatasetCatalog>(), TimeProvider.System, null, _bed.Get<DatasetPseudonyms>())
-        {
-            SettlesFor = TimeSpan.Zero,
-        };
+        var tables = _bed.Get<TableCommitter>();
         var views = 0;
         for (var step = 0; step < 60; step++)
         {
@@ -94,6 +90,7 @@ public sealed class RelationCatalogTests : IDisposable
     // As a user copies a folder, past the app.
     private async Task CopyAsync(string from, string to)
     {
+        await _bed.Get<TableCommitter>().Deletion.RemoveVacantLogAsync(to, minAge: null, default);
         foreach (var file in await Store.ListAsync(DatasetFolders.Container, $"{from}/", default).ToListAsync())
         {
             await using var content = await Store.OpenReadAsync(file.Container, file.Path, default);

@@ -34,7 +34,7 @@ public sealed class DeltaLogTests : IDisposable
         if (hint is not null)
             await File.WriteAllTextAsync(path, hint);
 
-        var log = await DeltaLogListing.FromLastCheckpointAsync(_t.Store, "t", default);
+        var log = (await DeltaLogListing.FromLastCheckpointAsync(_t.Store, "t", default)).Entries;
 
         Assert.Equal((first, 101, 101), (log[0].File.Version, log[^1].File.Version, (await _t.TableAsync()).Version));
     }
@@ -48,7 +48,8 @@ public sealed class DeltaLogTests : IDisposable
         await File.WriteAllTextAsync(_t.Bed.Folder["datasets", DeltaPath.LastCheckpoint("t")], """{"version":1999}""");
 
         Assert.Equal(
-            [1_999, 2_000], (await DeltaLogListing.FromLastCheckpointAsync(_t.Store, "t", default)).Select(entry => entry.File.Version));
+            [1_999, 2_000],
+            (await DeltaLogListing.FromLastCheckpointAsync(_t.Store, "t", default)).Entries.Select(entry => entry.File.Version));
     }
 
     [Theory]

@@ -13,15 +13,17 @@ public sealed class TableDeletionTests : IDisposable
 
     public void Dispose() => _bed.Dispose();
 
-    [Fact]
-    public async Task Delete_WhileItIsUnderWay_HoldsOthersOffAtEachStep()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Delete_WhileItIsUnderWay_HoldsOthersOffAtEachStep(bool isForeign)
     {
+        if (isForeign) await CreateForeignAsync(_bed);
         await ChangeAsync(_bed, 5);
         var steps = 0;
         _bed.Store.Before = async call =>
         {
-            if (call.Operation != StoreOperation.Delete) return;
-            steps++;
+            if (!call.IsChange || Interlocked.Increment(ref steps) == 1) return;
             // As somebody who has just come.
             using var other = new DatasetBed(_time, _bed.Folder);
             await AssertIsHeldOffAsync(() => ChangeAsync(other, 1));
@@ -31,13 +33,15 @@ public sealed class TableDeletionTests : IDisposable
         Assert.True(await _bed.Tables.DeleteAsync("d", default));
 
         Assert.True(steps >= 6, $"{steps}");
-        Assert.Empty(await _bed.Store.Inner.ListAsync("datasets", "", default).ToListAsync());
+        Assert.Empty(await StoredData.PathsAsync(_bed.Store));
+        Assert.Equal(!isForeign, await _bed.Store.HasObjectsAsync("datasets", "d/", default));
     }
 
     [Fact]
     public async Task Delete_ThatDiesWithinTheLog_HidesTheTableFromAnInstanceThatCachedIt()
     {
         using var other = new DatasetBed(_time, _bed.Folder);
+        await CreateForeignAsync(other);
         await ChangeAsync(other, 2);
         var cached = (await other.Listing.Log.FindAsync("d", default))!;
         await ChangeAsync(_bed, 4);
@@ -61,7 +65,9 @@ public sealed class TableDeletionTests : IDisposable
     {
         for (var pausedAt = 1; ; pausedAt++)
         {
-            await ChangeAsync(_bed, 4);
+            await _bed.Tables.Deletion.RemoveVacantLogAsync("d", minAge: null, default);
+            await CreateForeignAsync(_bed);
+            await ChangeAsync(_bed, 3);
             var (step, isPaused) = (0, false);
             using var other = new DatasetBed(_time, _bed.Folder);
             // Deletes run in parallel. One that was sent before the pause ends before it or times out: none takes minutes.
@@ -102,16 +108,18 @@ public sealed class TableDeletionTests : IDisposable
             _bed.Store.Before = _bed.Store.After = _ => Task.CompletedTask;
             if (step < pausedAt) break;
             Assert.Equal(7, (await other.Listing.Log.FindAsync("d", default))?.Version);
-            Assert.Equal([0, 1, 2, 3, 4, 5, 6, 7], (await other.Listing.Log.ListAsync("d", default)).Select(f => f.File.Version));
+            Assert.Equal([0, 1, 2, 3, 4, 5, 6, 7], (await VersionsAsync(other)).Select(f => f.File.Version));
             await other.Tables.DeleteAsync("d", default);
         }
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(5)] // the next dataset ends at the version of the deletion
-    public async Task Commit_ThatTakesOverADeletionWhichAnotherWriterHasFinished_LeavesTheNextDatasetAlone(int commits)
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(6, true)] // the next dataset ends at the version of the deletion
+    public async Task Commit_ThatTakesOverADeletionWhichAnotherWriterHasFinished_LeavesTheNextDatasetAlone(int commits, bool isForeign)
     {
+        if (isForeign) await CreateForeignAsync(_bed);
         await ChangeAsync(_bed, 4);
         _bed.Store.KillAt(2);
         await Assert.ThrowsAsync<FaultyStore.KilledException>(() => _bed.Tables.DeleteAsync("d", default));
@@ -127,7 +135,7 @@ public sealed class TableDeletionTests : IDisposable
         var after = await _bed.Tables.CommitAsync("d", _ => new TableChange("WRITE") { Columns = [new("y", "BIGINT")] }, default);
 
         Assert.Equal(["x", "y"], after!.Columns.Select(column => column.Name));
-        Assert.Equal(Enumerable.Range(0, commits + 1), (await other.Listing.Log.ListAsync("d", default)).Select(f => (int)f.File.Version));
+        Assert.Equal(Enumerable.Range(0, commits + 1), (await VersionsAsync(other)).Select(f => (int)f.File.Version));
     }
 
     [Fact]
@@ -148,6 +156,27 @@ public sealed class TableDeletionTests : IDisposable
         Assert.Equal(["x", "y"], after!.Columns.Select(c => c.Name));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Commit_ThatArrivesAfterTheDeletion_GoesToTheNextDataset(bool isForeign)
+    {
+        if (isForeign) await CreateForeignAsync(_bed);
+        await ChangeAsync(_bed, 120);
+        using var other = new DatasetBed(_time, _bed.Folder);
+        _bed.Store.Before = async call =>
+        {
+            if (call.Operation != StoreOperation.Write) return;
+            _bed.Store.Before = _ => Task.CompletedTask;
+            await MakeAgainAsync(other);
+        };
+
+        await ChangeAsync(_bed, 1);
+
+        using var reader = new DatasetBed(_time, _bed.Folder);
+        Assert.Equal([0, 1, 2], (await VersionsAsync(reader)).Select(entry => entry.File.Version));
+    }
+
     [Fact]
     public async Task Erase_OfADatasetThatIsMadeAgainMeanwhile_LeavesTheNewOneAlone()
     {
@@ -163,11 +192,18 @@ public sealed class TableDeletionTests : IDisposable
 
         await _bed.Listing.Upkeep.ForgetPastAsync(table!, default);
 
-        var log = await other.Listing.Log.ListAsync("d", default);
+        var log = await VersionsAsync(other);
         Assert.Equal([(0, false), (1, false)], log.Select(f => (f.File.Version, f.File.IsCheckpoint)));
         using var reader = new DatasetBed(_time, _bed.Folder);
         Assert.Equal(1, (await reader.Listing.Log.FindAsync("d", default))?.Version);
     }
+
+    private static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> VersionsAsync(DatasetBed bed) =>
+        (await DeltaLogListing.AllAsync(bed.Store, "d", default)).VersionsOf((await bed.Listing.Log.FindAsync("d", default))!.Layout);
+
+    // Only the log of another program's table goes with it.
+    private static Task<DeltaSnapshot?> CreateForeignAsync(DatasetBed bed) => bed.Listing.Log.TryCommitAsync("d", null, "CREATE TABLE",
+        [new() { Protocol = new() }, new() { MetaData = new() { Id = $"{Guid.NewGuid()}", SchemaString = DeltaSchema.Write([]) } }], default);
 
     private static async Task MakeAgainAsync(DatasetBed bed)
     {

@@ -7,8 +7,7 @@ namespace Pipeline.Tests.Storage.Delta;
 
 /// <summary>
 /// A dataset that several writers change at random, and a model of its rows. At any step that a writer takes in the store another one may come in
-/// between, or it dies there, or does not hear that it was done. What counts is done when its commit is in the log. The dataset as a whole is deleted
-/// only while nobody is about to commit, as the deletion waits for.
+/// between, or it dies there, or does not hear that it was done. What counts is done when its commit is in the log.
 /// </summary>
 internal sealed class TableHistory : IDisposable
 {
@@ -96,7 +95,7 @@ internal sealed class TableHistory : IDisposable
                     5 => ReplaceAsync(),
                     6 => DeleteFileAsync(),
                     7 when history._random.Next(6) == 0 => EraseAsync(),
-                    7 when depth == 0 && history._random.Next(3) == 0 => DeleteAsync(),
+                    7 when history._random.Next(3) == 0 => DeleteAsync(),
                     _ => CompactAsync(),
                 });
                 _bed.Store.KillAt(0);
@@ -127,9 +126,6 @@ internal sealed class TableHistory : IDisposable
         // Of several calls at a time, others come in between one: the model knows one commit after the other.
         private async Task BeforeAsync(StoreCall call)
         {
-            // A deletion waits for paused writers before it removes the log. One that is taken over within a pause cannot get that far.
-            if (_depth > 0 && call.Operation == StoreOperation.Delete && DeltaPath.Parse(call.Path) is { IsCheckpoint: false })
-                throw new FaultyStore.KilledException();
             if (_depth == Deepest || Interlocked.Exchange(ref _isInterrupted, 1) == 1) return;
             try
             {

@@ -208,8 +208,7 @@ public sealed class TransactionTests : IDisposable
         static int ValueOf(DeltaAdd file) => Path.GetFileNameWithoutExtension(file.Path)[^1] - '0';
     }
 
-    private static async Task<List<string>> PathsAsync(DatasetBed bed) =>
-        await bed.Store.ListAsync("datasets", "", default).Select(file => file.Path).ToListAsync();
+    private static Task<List<string>> PathsAsync(DatasetBed bed) => StoredData.PathsAsync(bed.Store);
 
     private static async Task<string> DescribeAsync(DatasetBed bed)
     {

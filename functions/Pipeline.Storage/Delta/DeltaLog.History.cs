@@ -1,0 +1,152 @@
+namespace Pipeline.Storage;
+
+// Reads the earlier versions and the commits of a table.
+internal sealed partial class DeltaLog
+{
+    /// <summary>A table as it was.</summary>
+    /// <param name="latest">Its latest version.</param>
+    /// <param name="wanted">The version, or the time.</param>
+    /// <param name="ct">Stops the reading.</param>
+    /// <exception cref="DeltaException">There is no such version, or no longer.</exception>
+    public async Task<DeltaSnapshot> ReadAsync(DeltaSnapshot latest, DatasetVersion wanted, CancellationToken ct)
+    {
+        // Time travel finds only committed versions.
+        if (latest.IsStaged) latest = await FindHeadAsync(latest.Dataset, ct) ?? throw TransactionStore.Conflict(latest.Dataset);
+        var log = await ListAsync(latest, ct);
+        var first = await FirstVersionAsync(latest, log, ct);
+        var number = wanted.Number ?? await VersionAtAsync(latest, first, wanted.AsOf!.Value, ct);
+        if (number == latest.Version) return latest;
+        var reason = number > latest.Version ? $"version {number} does not exist yet"
+            : wanted.AsOf is { } at && number < first ? $"no version as of {at:u} is retained"
+            : $"version {number} is no longer retained";
+        if (number >= first && number < latest.Version && !log.Any(f => f.File.Version == number))
+            throw new DeltaException(latest.Dataset, $"version {number} is missing from its log", "Restore its commit from a backup.");
+        return number >= first && number < latest.Version && await LoadAsync(() => LoadVersionAsync(latest, number, ct)) is { } found
+            && found.Version == number
+            ? found
+            : throw new DeltaException(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
+    }
+
+    /// <summary>The earliest version that can be read.</summary>
+    public async Task<long> FirstVersionAsync(DeltaSnapshot table, CancellationToken ct) =>
+        await FirstVersionAsync(table, await ListAsync(table, ct), ct);
+
+    private async Task<long> FirstVersionAsync(DeltaSnapshot table, List<(DeltaLogFile File, ObjectInfo Info)> log, CancellationToken ct)
+    {
+        var beginning = log.FirstOrDefault(f => f.File is { IsCheckpoint: false, Version: 0 }).File;
+        return beginning is not null && !await IsErasedAsync(beginning, ct) ? 0
+            : log.Where(f => f.File.IsCheckpoint).Min(f => (long?)f.File.Version) ?? table.Version;
+    }
+
+    /// <summary>The actions of the commits after a version, up to a snapshot; null if one of them is no longer retained.</summary>
+    public async Task<IReadOnlyList<DeltaAction>?> ActionsSinceAsync(DeltaSnapshot table, long version, CancellationToken ct)
+    {
+        var actions = new List<DeltaAction>();
+        for (var next = version + 1; next <= table.Version; next++)
+        {
+            if (await ReadCommitAsync(table, next, ct) is not { } commit) return null;
+            actions.AddRange(commit);
+        }
+
+        return actions.Exists(action => action.IsErased) ? null : actions;
+    }
+
+    /// <summary>The actions of one commit; null if it is no longer retained.</summary>
+    public async Task<List<DeltaAction>?> ReadCommitAsync(DeltaSnapshot table, long version, CancellationToken ct)
+    {
+        if (TransactionScope.Current is not null && await Staged.ReadCommitAsync(table.Dataset, version, ct) is { } staged) return staged;
+        return await ReadActionsAsync(table.Dataset, table.Layout.CommitOf(table.Dataset, version), ct);
+    }
+
+    private async Task<List<DeltaAction>?> ReadActionsAsync(string dataset, string path, CancellationToken ct)
+    {
+        var actions = new List<DeltaAction>();
+        if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
+        ReadLines(dataset, path, lines, actions.Add);
+        return actions;
+    }
+
+    private async Task<bool> IsErasedAsync(DeltaLogFile commit, CancellationToken ct) =>
+        (await ReadActionsAsync("", commit.Path, ct))?.Exists(action => action.IsErased) != false;
+
+    // Versions are in the order of their times.
+    private async Task<long> VersionAtAsync(DeltaSnapshot latest, long first, DateTimeOffset at, CancellationToken ct)
+    {
+        if (latest.CommittedAt <= at) return latest.Version;
+        var (low, high) = (first - 1, latest.Version);
+        while (high - low > 1)
+        {
+            var middle = low + ((high - low) / 2);
+            if (await TimeOfAsync(latest, middle, ct) <= at) low = middle;
+            else high = middle;
+        }
+
+        return low;
+    }
+
+    private async Task<DateTimeOffset> TimeOfAsync(DeltaSnapshot table, long version, CancellationToken ct)
+    {
+        var path = table.Layout.CommitOf(table.Dataset, version);
+        // The first version that a cleaned log has may be a checkpoint alone.
+        if (await ReadActionsAsync(table.Dataset, path, ct) is not { } actions) return DateTimeOffset.MinValue;
+        return TimeOf(actions) ?? (await store.FindAsync(DatasetFolders.Container, path, ct))?.LastModified ?? DateTimeOffset.MinValue;
+    }
+
+    /// <summary>The commits that the log has, newest first, as far as they are still there.</summary>
+    public async IAsyncEnumerable<(long Version, DateTimeOffset At, IReadOnlyList<DeltaAction> Actions)> HistoryAsync(
+        DeltaSnapshot table, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct)
+    {
+        var log = await ListAsync(table, ct);
+        foreach (var (file, info) in log.Where(f => !f.File.IsCheckpoint).Reverse())
+        {
+            if (await ReadActionsAsync(table.Dataset, file.Path, ct) is not { } actions) yield break; // Cleaned up meanwhile.
+            // Only the version that a checkpoint has can still be read.
+            if (actions.Exists(a => a.IsErased) && !log.Any(f => f.File.IsCheckpoint && f.File.Version == file.Version)) yield break;
+            yield return (file.Version, TimeOf(actions) ?? info.LastModified, actions);
+        }
+    }
+
+    /// <summary>All data files that the log says anything of: those of its commits and of its checkpoints, whether they still count or not.</summary>
+    public async Task<IReadOnlyList<DeltaAdd>> AllFilesAsync(DeltaSnapshot latest, CancellationToken ct)
+    {
+        var files = new List<DeltaAdd>(latest.Files.Values);
+        files.AddRange(latest.Removed.Values.Select(r => new DeltaAdd { Path = r.Path, PartitionValues = r.PartitionValues }));
+        var log = await ListAsync(latest, ct);
+        foreach (var (file, _) in log.Where(f => !f.File.IsCheckpoint))
+        {
+            ReadLines(latest.Dataset, file.Path, await store.TryReadAllAsync(DatasetFolders.Container, file.Path, ct), action =>
+            {
+                if (action.Add is { } add) files.Add(add);
+                if (action.Remove is { } remove) files.Add(new DeltaAdd { Path = remove.Path, PartitionValues = remove.PartitionValues });
+            });
+        }
+
+        foreach (var checkpoint in log.Where(f => f.File.IsCheckpoint).GroupBy(f => f.File.Version))
+        {
+            try
+            {
+                var state = new DeltaState();
+                await DeltaCheckpoint.ReadAsync(store, latest.Dataset, [.. checkpoint.Select(f => f.File)], state, ct);
+                files.AddRange(state.Files.Values);
+            }
+            catch (DeltaException e) when (e.InnerException is ObjectNotFoundException)
+            {
+                // It was removed meanwhile, with all that it said.
+            }
+        }
+
+        return files;
+    }
+
+    private async Task<DeltaSnapshot?> LoadVersionAsync(DeltaSnapshot latest, long version, CancellationToken ct)
+    {
+        var log = (await ListAsync(latest, ct)).FindAll(entry => entry.File.Version <= version);
+        if (log.Count == 0) return null;
+        var replay = new LogReplay(store, latest.Dataset);
+        await replay.ApplyAsync(log, first: 0, ct);
+        return replay.ToSnapshot(latest.Layout);
+    }
+
+    private async Task<List<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(DeltaSnapshot table, CancellationToken ct) =>
+        (await DeltaLogListing.AllAsync(store, table.Dataset, ct)).VersionsOf(table.Layout);
+}

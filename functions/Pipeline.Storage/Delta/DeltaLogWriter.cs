@@ -1,0 +1,121 @@
+using System.Text.Json;
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>
+/// Makes every change below <c>_delta_log</c>. An entry is created only if it is absent, and replaced only to erase its content. An erased
+/// entry stays, so that a write which arrives late still finds its number taken.
+/// </summary>
+internal sealed class DeltaLogWriter(IObjectStore store)
+{
+    private const string Container = DatasetFolders.Container;
+
+    private static readonly byte[] s_placeholder = Erased(new DeltaCommitInfo { EngineInfo = "Pipeline" });
+
+    /// <summary>Whether an entry of a deleted table has been emptied. No commit that names a file or a column is so short.</summary>
+    public static bool IsPlaceholder(ObjectInfo entry) => entry.Length == s_placeholder.Length;
+
+    /// <summary>Creates an entry; null if another writer has done that.</summary>
+    public async Task<ObjectInfo?> TryAppendAsync(string dataset, long entry, byte[] lines, CancellationToken ct)
+    {
+        var path = DeltaPath.Commit(dataset, entry);
+        if (await TryWriteAsync(path, lines, WriteCondition.IfAbsent, ct) is { } written) return written;
+
+        // A request that was repeated after its response was lost meets what it has written itself.
+        var found = await store.FindAsync(Container, path, ct);
+        return found?.Length == lines.Length && (await store.TryReadAllAsync(Container, path, ct)).AsSpan().SequenceEqual(lines)
+            ? found : null;
+    }
+
+    /// <summary>Stores a file of a log that a user uploads.</summary>
+    /// <exception cref="ConditionFailedException">It exists, and is not the hint.</exception>
+    public Task<ObjectInfo> UploadAsync(string dataset, string path, Stream content, CancellationToken ct) => store.WriteAsync(
+        Container, path, content, path == DeltaPath.LastCheckpoint(dataset) ? WriteCondition.None : WriteCondition.IfAbsent, ct);
+
+    /// <summary>Stores a commit of a <see cref="CopiedHistory"/>, unless an earlier attempt has.</summary>
+    public Task AddToHistoryAsync(string dataset, string history, long version, IEnumerable<DeltaAction> actions, CancellationToken ct) =>
+        TryWriteAsync(
+            DeltaPath.InHistory(DeltaPath.Commit(dataset, version), history), DeltaAction.Write(actions), WriteCondition.IfAbsent, ct);
+
+    /// <summary>Stores a checkpoint of a snapshot, with some of its tombstones.</summary>
+    public async Task WriteCheckpointAsync(string path, DeltaSnapshot table, IEnumerable<DeltaRemove> removed, CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
+        var local = folder.File("checkpoint.parquet");
+        await DeltaCheckpoint.WriteAsync(table, removed, local, folder, ct);
+        await using var content = PortableFile.OpenRead(local);
+        await store.WriteAsync(Container, path, content, WriteCondition.None, ct);
+    }
+
+    /// <summary>Names the checkpoint of a snapshot, which has so many tombstones, as the last one.</summary>
+    public Task WriteHintAsync(DeltaSnapshot table, int removed, CancellationToken ct)
+    {
+        var size = 2 + table.Transactions.Count + table.Files.Count + removed;
+        var hint = JsonSerializer.SerializeToUtf8Bytes(new { version = table.Entry, size });
+        return TryWriteAsync(DeltaPath.LastCheckpoint(table.Dataset), hint, WriteCondition.None, ct);
+    }
+
+    /// <summary>Sets the <see cref="LogFolder.Start"/> of a log.</summary>
+    public Task MarkStartAsync(string dataset, long entry, CancellationToken ct) =>
+        TryWriteAsync(DeltaPath.StartMarker(dataset, entry), [], WriteCondition.IfAbsent, ct);
+
+    /// <summary>Takes all out of a commit but when it was made and by what: a checkpoint must have the rest.</summary>
+    public async Task EraseAsync(string dataset, ObjectInfo commit, CancellationToken ct)
+    {
+        if (await store.TryReadAllAsync(Container, commit.Path, ct) is not { } lines) return;
+        var actions = new List<DeltaAction>();
+        DeltaLog.ReadLines(dataset, commit.Path, lines, actions.Add);
+        if (actions.Exists(action => action.IsErased)) return;
+        var known = actions.Find(action => action.CommitInfo is not null)?.CommitInfo;
+        var info = new DeltaCommitInfo
+        {
+            Timestamp = DeltaLog.TimeOf(actions)?.ToUnixTimeMilliseconds(),
+            Operation = known?.Operation,
+            EngineInfo = known?.EngineInfo,
+            TxnId = known?.TxnId,
+        };
+        // If the condition fails, somebody else has just erased it.
+        await TryWriteAsync(commit.Path, Erased(info), WriteCondition.IfMatch(commit.ETag), ct);
+    }
+
+    /// <summary>Takes all out of an entry of a deleted table. Returns false if it has changed since it was listed.</summary>
+    public async Task<bool> TryEmptyAsync(ObjectInfo entry, CancellationToken ct) =>
+        await TryWriteAsync(entry.Path, s_placeholder, WriteCondition.IfMatch(entry.ETag), ct) is not null;
+
+    /// <summary>Deletes a file of a log. The caller has made sure that no writer depends on its being there.</summary>
+    public Task DeleteAsync(string path, CancellationToken ct) => store.DeleteAsync(Container, path, ct);
+
+    /// <summary>
+    /// Removes the local folder of a dataset if it has only a vacant log. A file system that ignores case has no room for another spelling
+    /// beside it. Once that has the folder, a late write under the old spelling is rejected.
+    /// </summary>
+    public static void RemoveIfVacant(string folder)
+    {
+        var log = new DirectoryInfo(Path.Combine(folder, DeltaPath.Log));
+        if (DirectoryListing.Names(folder) is not [DeltaPath.Log]) return;
+        var files = log.GetFiles();
+        var listed = files.Select(file => new ObjectInfo(Container, $"/{DeltaPath.Log}/{file.Name}", file.Length, "", default));
+        if (!new LogFolder("", [.. listed]).IsVacant) return;
+        // In this order, a crash leaves an interrupted deletion.
+        foreach (var file in files.OrderBy(file => char.IsDigit(file.Name[0])).ThenBy(file => file.Name, StringComparer.Ordinal))
+            PortableFile.Delete(file.FullName);
+        DurableFolder.RemoveEmpty(log.FullName, upTo: Path.GetDirectoryName(folder)!);
+    }
+
+    private static byte[] Erased(DeltaCommitInfo info) =>
+        DeltaAction.Write([new() { CommitInfo = info }, new() { Protocol = DeltaProtocol.Requiring(DeltaProtocol.Erased) }]);
+
+    private async Task<ObjectInfo?> TryWriteAsync(string path, byte[] content, WriteCondition condition, CancellationToken ct)
+    {
+        try
+        {
+            using var stream = new MemoryStream(content);
+            return await store.WriteAsync(Container, path, stream, condition, ct);
+        }
+        catch (ConditionFailedException)
+        {
+            return null;
+        }
+    }
+}

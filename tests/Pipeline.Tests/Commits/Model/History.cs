@@ -1,0 +1,150 @@
+using System.Collections.Concurrent;
+using Pipeline.Sql;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Commits;
+
+/// <summary>Runs workloads on some names of a cluster, and holds all replies and the resulting tables to the model.</summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="analyst">The key of a user without grants, who must never read a secret row.</param>
+/// <param name="title">Identifies the run in a failure.</param>
+internal sealed class History(TestCluster cluster, string analyst, string title)
+{
+    /// <summary>The user who gets grants.</summary>
+    public const string Auditor = "auditor";
+
+    private readonly ConcurrentQueue<string> _trace = new();
+    private readonly ConcurrentQueue<ObservedTransaction> _unchecked = new();
+    private List<ModelState> _possible = [];
+    private long _events;
+
+    public Steps Steps { get; } = new(cluster.Lake);
+
+    public Names Names { get; private set; } = null!;
+
+    /// <summary>Whether a job may fail after its commit, because its activity is repeated when its table has gone.</summary>
+    public bool MayRepeatActivities { get; set; }
+
+    public static async Task<History> StartAsync(TestCluster cluster, string title)
+    {
+        await cluster.AddUserAsync(Auditor, "analyst");
+        return new History(cluster, await cluster.AddUserAsync("analyst", "analyst"), title);
+    }
+
+    /// <summary>Goes on with new names: a closed table A, and an open table B.</summary>
+    public async Task ResetAsync()
+    {
+        var number = Steps.NextNumber();
+        Names = new Names($"a{number}", $"b{number}", $"c{number}", $"v{number}", $"m{number}");
+        _trace.Clear();
+        _possible = [ModelState.Empty];
+        await RunAloneAsync(new Workload(
+            Steps.Create(Names.A), Steps.Neutral($"revoke all on {Names.A} from public"), Steps.Insert(Names.A, Steps.Secret, n: 0),
+            Steps.Insert(Names.A), Steps.Replace(Names.B)));
+        cluster.ExpireCaches();
+    }
+
+    public void Note(string line) => _trace.Enqueue(line);
+
+    /// <summary>Whether the model expects a workload to succeed now.</summary>
+    public bool Fits(Workload workload) => _possible.TrueForAll(start =>
+        workload.Steps.Aggregate((ModelState?)start, (state, step) => state is null ? null : step.Plan(state)?.Invoke(state)) is not null);
+
+    /// <summary>Runs a workload that nothing disturbs, so that it must succeed.</summary>
+    public async Task RunAloneAsync(Workload workload)
+    {
+        Require(await RunAsync(workload), "A workload has failed although it ran alone.");
+        Explain();
+    }
+
+    /// <summary>Runs a workload, and returns whether all of it has succeeded.</summary>
+    public async Task<bool> RunAsync(Workload workload)
+    {
+        var session = new ClusterSession(cluster);
+        if (workload.End is { } end) return await RunTransactionAsync(session, workload.Steps, end);
+        foreach (var step in workload.Steps)
+        {
+            var call = await CallAsync(session, step.Sql);
+            if (call.Reply is Reply.Done || step is not QueryStep) _unchecked.Enqueue(new ObservedTransaction([(step, call)], call));
+            if (call.Reply is not Reply.Done) return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Waits until the cluster is quiet, and checks what each host reads.</summary>
+    public async Task CheckAsync()
+    {
+        await cluster.SettleAsync();
+        MayRepeatActivities = false;
+        Explain();
+        foreach (var name in Names.All)
+        {
+            foreach (var host in cluster.Hosts) await CheckRowsAsync(host, name);
+            if (_possible[0][name] is null) continue;
+            await CheckRightsAsync(name);
+            if (_possible[0][name] is ModelTable) await CheckRightsAsync($"{name} at (version => 0)");
+        }
+
+        cluster.Storage.TakeRequests();
+    }
+
+    private async Task<bool> RunTransactionAsync(ClusterSession session, Step[] steps, string end)
+    {
+        var statements = new List<(Step, Call)>();
+        await CallAsync(session, "begin");
+        foreach (var step in steps)
+        {
+            if (await CallAsync(session, step.Sql) is not { Reply: Reply.Done } call) break;
+            statements.Add((step, call));
+        }
+
+        var isComplete = statements.Count == steps.Length;
+        var last = await CallAsync(session, isComplete ? end : "rollback");
+        var commit = isComplete && end == "commit" ? last : last with { Reply = new Reply.Failed(null, "It was rolled back.") };
+        _unchecked.Enqueue(new ObservedTransaction(statements, commit));
+        return isComplete && last.Reply is Reply.Done;
+    }
+
+    private async Task<Call> CallAsync(ClusterSession session, string sql)
+    {
+        var start = Interlocked.Increment(ref _events);
+        var reply = await session.TryAsync(sql);
+        var end = Interlocked.Increment(ref _events);
+        Note($"{start}-{end} {sql}: {reply}");
+        if (MayRepeatActivities && reply is Reply.Failed failed && sql != "commit") reply = new Reply.Unknown(failed.Message);
+        return new Call(start, reply is Reply.Unknown ? long.MaxValue : end, reply);
+    }
+
+    private void Explain()
+    {
+        var after = _possible.SelectMany(state => Serializations.Of(state, _unchecked)).DistinctBy(state => $"{state}").ToList();
+        Require(after.Count > 0, "No order of the last statements explains their replies.");
+        _possible = after;
+        _unchecked.Clear();
+    }
+
+    private async Task CheckRowsAsync(ClusterHost host, string name)
+    {
+        var query = (QueryStep)Steps.Select(name);
+        var reply = await new ClusterSession(cluster) { Host = host }.TryAsync(query.Sql);
+        Require(reply is Reply.Done or Reply.Failed { Code: ErrorCodes.UnknownTable }, $"'{name}' cannot be read: {reply}");
+        var matching = _possible.FindAll(state => query.Rows(state) == (reply as Reply.Done)?.Rows);
+        Require(matching.Count > 0, $"'{name}' has other rows than the model: {reply}");
+        _possible = matching;
+    }
+
+    private async Task CheckRightsAsync(string table)
+    {
+        var reply = await new ClusterSession(cluster, analyst).TryAsync($"select id from {table} where id like '{Steps.Secret}%'");
+        Require(reply is not Reply.Done { Rows.Length: > 0 }, $"A user without a grant reads closed rows in {table}: {reply}");
+    }
+
+    private void Require(bool holds, string message)
+    {
+        if (holds) return;
+        var changes = cluster.Storage.TakeRequests().Where(request => request is { IsChange: true, IsOfDatasets: true }).TakeLast(100);
+        Assert.Fail(string.Join<object>('\n',
+            [$"{title}: {message}", "Steps:", .. _trace, "The model allows:", .. _possible, "The last changes in storage:", .. changes]));
+    }
+}

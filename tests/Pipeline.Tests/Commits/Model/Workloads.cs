@@ -1,0 +1,68 @@
+namespace Pipeline.Tests.Commits;
+
+/// <summary>What one session does. It stops at its first error.</summary>
+internal sealed record Workload(params Step[] Steps)
+{
+    /// <summary>The statement that ends its transaction; null if each step commits by itself.</summary>
+    public string? End { get; init; }
+}
+
+/// <summary>The names that a workload uses. At first, A and B are tables, and C is free.</summary>
+internal sealed record Names(string A, string B, string C, string View, string Materialized)
+{
+    public string[] All => [A, B, C, View, Materialized];
+}
+
+/// <summary>The kinds of workloads.</summary>
+internal static class Workloads
+{
+    /// <summary>Those that change names or rows, or read rows.</summary>
+    public static IReadOnlyDictionary<string, Func<Steps, Names, Workload>> Main { get; } =
+        new SortedDictionary<string, Func<Steps, Names, Workload>>(StringComparer.Ordinal)
+        {
+            ["select"] = (_, n) => new(Steps.Select(n.A, n.B)),
+            ["insert"] = (s, n) => new(s.Insert(n.A)),
+            ["insert from"] = (s, n) => new(s.InsertFrom(n.B, n.A)),
+            ["load"] = (s, n) => new(s.Load(n.A)),
+            ["update"] = (_, n) => new(Steps.Update(n.A)),
+            ["delete"] = (_, n) => new(Steps.Delete(n.A)),
+            ["merge"] = (_, n) => new(Steps.Merge(n.A)),
+            ["truncate"] = (_, n) => new(Steps.Truncate(n.A)),
+            ["optimize"] = (_, n) => new(Steps.Neutral($"optimize {n.A}", n.A)),
+            ["create"] = (s, n) => new(s.Create(n.C), s.Insert(n.C)),
+            ["copy"] = (s, n) => new(s.Copy(n.C, n.A)),
+            ["replace"] = (s, n) => new(s.Replace(n.A)),
+            ["rename"] = (_, n) => new(Steps.Rename(n.A, n.C)),
+            ["rotate"] = (s, n) => new(Steps.Rename(n.A, n.C), s.Create(n.A)),
+            ["recreate"] = (s, n) => new(Steps.Drop(n.A), s.Create(n.A), s.Insert(n.A)),
+            ["purge"] = (_, n) => new(Steps.Drop(n.A, "purge")),
+            ["undrop"] = (_, n) => new(Steps.Drop(n.A), Steps.Undrop(n.A)),
+            ["view"] = (_, n) => new(Steps.DefineView(n.View, n.A), Steps.Select(n.View, n.B)),
+            ["refresh"] = (s, n) => new(Steps.Materialize(n.Materialized, n.A), s.Insert(n.A), Steps.Refresh(n.Materialized)),
+            ["transfer"] = (_, n) => Transaction(Steps.Update(n.A), Steps.Update(n.B)),
+            ["write and read"] = (s, n) => Transaction(s.Insert(n.A), s.Insert(n.B), Steps.Update(n.A), Steps.Select(n.A, n.B)),
+            ["upsert"] = (_, n) => Transaction(Steps.Upsert(n.A)),
+            ["reload"] = (s, n) => Transaction(Steps.Truncate(n.A), s.Load(n.A)),
+            ["rebuild"] = (s, n) => Transaction(Steps.Rename(n.A, n.C), Steps.Drop(n.B), s.Copy(n.B, n.C), Steps.Drop(n.C)),
+            ["swap"] = (_, n) => Transaction(Steps.Rename(n.A, n.C), Steps.Rename(n.B, n.A)),
+            ["rollback"] = (s, n) => new(Steps.Update(n.A), Steps.Rename(n.A, n.C), s.Create(n.A)) { End = "rollback" },
+        };
+
+    /// <summary>The other statements.</summary>
+    public static IReadOnlyList<Func<Steps, Names, Workload>> Others { get; } =
+    [
+        (_, n) => new(Steps.DropView(n.View)),
+        (_, n) => Transaction(Steps.DefineView(n.View, n.B)),
+        (s, n) => new(Steps.Neutral($"alter table {n.A} add column c{s.NextNumber()} int default 1", n.A)),
+        (s, n) => new(Steps.Neutral($"copy (from {n.A}) to 'lake:export{s.NextNumber()}.csv'", n.A)),
+        (_, n) => new(Steps.Neutral($"grant select on {n.A} to {History.Auditor}", n.A), Steps.Neutral($"show grants on {n.A}")),
+        (_, n) => new(Steps.Neutral($"show create table {n.A}", n.A), Steps.Neutral($"create index on {n.A} (n)")),
+        (s, _) => new(Steps.Neutral($"create schema s{s.NextNumber()}"), Steps.Neutral("flush")),
+        (s, _) => new(Steps.Neutral($"create postgres type public.type{s.NextNumber()} as 'int'")),
+        (s, _) => new(Steps.Neutral($"create source source{s.NextNumber()} (page varchar) with (hub = 'events')")),
+    ];
+
+    public static IReadOnlyList<Func<Steps, Names, Workload>> All { get; } = [.. Main.Values, .. Others];
+
+    private static Workload Transaction(params Step[] steps) => new(steps) { End = "commit" };
+}

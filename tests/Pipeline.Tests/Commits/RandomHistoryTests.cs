@@ -1,0 +1,79 @@
+using Pipeline.Batch;
+using Pipeline.Sql;
+using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
+
+namespace Pipeline.Tests.Commits;
+
+/// <summary>Up to three sessions work on the same few names, while storage has faults, hosts are killed and days pass.</summary>
+public sealed class RandomHistoryTests
+{
+    private const int RoundsPerReset = 6;
+
+    public static TheoryData<int> Seeds => TestTier.Seeds(8, gate: 1);
+
+    [Fact]
+    public void Workloads_Together_HaveAStepForEveryHandler()
+    {
+        using var lake = new TemporaryFolder();
+        var steps = Workloads.All.SelectMany(make => make(new Steps(lake.Path), new Names("a", "b", "c", "v", "m")).Steps);
+        var handlers = typeof(StatementHandler).Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(StatementHandler)) && !type.IsAbstract);
+
+        Assert.Empty(handlers.Except(steps.Select(step => StatementHandler.For(StatementParser.Classify(step.Sql)).GetType())));
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    [Trait("Tier", "Full")]
+    public async Task Sessions_UnderFaults_SeeWhatTheModelAllows(int seed)
+    {
+        await using var cluster = await TestCluster.StartAsync(seed);
+        var history = await History.StartAsync(cluster, $"Seed {seed}");
+        var random = new Random(seed);
+        for (var round = 0; round < TestTier.Count(gate: 12, inLongRun: 36); round++)
+        {
+            if (round % RoundsPerReset == 0) await history.ResetAsync();
+            await RunRoundAsync(cluster, history, random);
+            await history.CheckAsync();
+            // Whatever has happened, no name may be stuck.
+            await history.RunAloneAsync(Draw(history, random));
+        }
+    }
+
+    private static async Task RunRoundAsync(TestCluster cluster, History history, Random random)
+    {
+        var workloads = Enumerable.Range(0, random.Next(2, 4)).Select(_ => Draw(history, random)).ToList();
+        var kills = random.Next(5) == 0;
+        var fails = random.Next(4) == 0;
+        history.MayRepeatActivities = kills || fails;
+        cluster.Storage.Faults = new StorageFaults(Delayed: 0.05, Failed: fails ? 0.01 : 0, Repeated: 0.03);
+        history.Note($"A round with {cluster.Storage.Faults}");
+
+        using var held = cluster.Storage.Hold(request => request is { IsOfDatasets: true, IsChange: true }, skipped: random.Next(25));
+        var sessions = workloads.ConvertAll(history.RunAsync);
+        var all = cluster.SkipWaitsAsync(Task.WhenAll(sessions));
+        if (await Task.WhenAny(held.Sent, all) == held.Sent)
+        {
+            history.Note($"{await held.Sent} is late{(kills ? ", and the host is killed" : "")}");
+            if (kills) await cluster.RestartAsync(await held.Sent);
+            var running = sessions.FindAll(session => !session.IsCompleted);
+            if (running.Count > 1) await cluster.TrySkipWaitsAsync(Task.WhenAny(running));
+        }
+
+        held.Release();
+        await all;
+    }
+
+    private static Workload Draw(History history, Random random)
+    {
+        while (true)
+        {
+            string[] tables = [history.Names.A, history.Names.B, history.Names.C];
+            random.Shuffle(tables);
+            var names = history.Names with { A = tables[0], B = tables[1], C = tables[2] };
+            var workload = Workloads.All[random.Next(Workloads.All.Count)](history.Steps, names);
+            if (history.Fits(workload)) return workload;
+        }
+    }
+}
