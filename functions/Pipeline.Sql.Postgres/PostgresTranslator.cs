@@ -45,7 +45,10 @@ internal sealed class PostgresTranslator(ISqlCatalog catalog, TranslationOptions
         }
 
         var translated = new StatementTranslator(context, tokens, statement).Translate();
-        return new Translation(translated, context.Parameters.Types(), [.. context.Differences], context.Notices);
+        return new Translation(translated, context.Parameters.Types(), [.. context.Differences], context.Notices)
+        {
+            LocksRows = tokens.HasLockingClause,
+        };
     }
 }
 
@@ -68,4 +71,8 @@ internal sealed record TranslationOptions
 /// <param name="Differences">Why DuckDB may give another result for the original text.</param>
 /// <param name="Notices">What the user must be told about the translation.</param>
 internal sealed record Translation(
-    string Sql, IReadOnlyList<string> ParameterTypes, IReadOnlyList<string> Differences, IReadOnlyList<string> Notices);
+    string Sql, IReadOnlyList<string> ParameterTypes, IReadOnlyList<string> Differences, IReadOnlyList<string> Notices)
+{
+    /// <summary>Whether the original has FOR UPDATE or FOR SHARE, which the translation leaves out.</summary>
+    public bool LocksRows { get; init; }
+}

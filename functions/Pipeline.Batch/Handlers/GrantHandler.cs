@@ -16,6 +16,8 @@ internal sealed class GrantHandler(AccessStatement statement) : WriteHandler(sta
         new("ALTER TABLE t OWNER TO loader", "Changes the owner.", Pages.Grants),
     ];
 
+    public override TransactionMode TransactionMode => TransactionMode.Stages;
+
     public override string CommandOf(BatchSpec spec) => _statement.ToSql();
 
     public override string TitleOf(BatchSpec spec) => _statement.Operation;
@@ -27,7 +29,8 @@ internal sealed class GrantHandler(AccessStatement statement) : WriteHandler(sta
         var planned = new PlannedStatement(_statement.Operation) { Access = _statement };
         try
         {
-            return WithoutQuery(job, planned with { Notices = await lowering.Datasets.Access.CheckAsync(_statement, ct) });
+            var notices = await lowering.Datasets.Access.CheckAsync(_statement, ct);
+            return WithoutQuery(job, planned with { Notices = TransactionScope.IsStaging ? null : notices }); // The COMMIT has them.
         }
         catch (DatasetNotFoundException) when (!lowering.IsForJob)
         {
@@ -41,7 +44,8 @@ internal sealed class GrantTarget(PlannedStatement statement, AccessStatement ac
 {
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
-        ReadWarnings.Add(await publisher.Datasets.Access.RunAsync(access, $"{run.JobId}~{run.Run}", ct));
+        if (TransactionScope.IsStaging) await new StagedGrants(publisher.Datasets).AddAsync(access, ct);
+        else ReadWarnings.Add(await publisher.Datasets.Access.RunAsync(access, $"{run.JobId}~{run.Run}", ct));
         return StatementResult.Nothing;
     }
 }

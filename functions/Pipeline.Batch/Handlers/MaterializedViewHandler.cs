@@ -23,6 +23,11 @@ internal sealed class MaterializedViewHandler(ViewStatement view) : RelationHand
 
     protected override bool TakesOnlyLatestVersions => true;
 
+    public override TransactionMode TransactionMode =>
+        _view is { Timing: null, Stream: null } ? TransactionMode.Stages : TransactionMode.Outside;
+
+    public override bool LocksTarget => true;
+
     public override string CommandOf(BatchSpec spec) => _view.Action switch
     {
         ViewAction.Refresh or ViewAction.RefreshFull => "REFRESH MATERIALIZED VIEW",

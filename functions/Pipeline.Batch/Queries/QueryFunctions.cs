@@ -65,6 +65,13 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var translation = await dialect.ApplyAsync(cancellationToken);
         if (input.ParameterTypes is not null)
             return Responses.Ok(new JobResult([], [], 0, []) { ParameterTypes = translation.ParameterTypes });
+        transaction?.LocksReads = translation.LocksRows || input.Isolation != TransactionModes.ReadCommitted;
+        if (translation.LocksRows && transaction is null && !IsDescribe(request))
+        {
+            const string Message = "FOR UPDATE and FOR SHARE need a transaction. Begin one, or remove the clause.";
+            throw new SpecException("/query", new SqlException(SqlErrorKind.Binding, Message) { Code = ErrorCodes.NotSupported });
+        }
+
         try
         {
             var translated = input with { Sql = translation.Sql };
@@ -144,6 +151,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         async Task<QueryAnswer?> TryAnswerAsync()
         {
             if (IsDescribe(request)) return new RowsAnswer(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
+            if (transaction is not null) await transaction.LockReadsAsync(catalog.Relations, batch!, cancellationToken);
+            transaction?.Enter();
             var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
             // Unloaded files make no new version, so their warnings are not cached. They are looked up beside the query.
             var unloaded = UnloadedList.WarningsAsync(datasets.Store, use, cancellationToken);

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
@@ -32,6 +33,9 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
     /// <summary>The id of its transaction, or <see cref="QueryTransaction.New"/>; null for none.</summary>
     public string? Transaction { get; init; }
 
+    /// <summary>The isolation level of its transaction.</summary>
+    public string Isolation { get; init; } = TransactionModes.ReadCommitted;
+
     /// <summary>Reads a JSON document, or the SQL itself.</summary>
     /// <exception cref="SpecException">It is neither.</exception>
     public static QueryInput Read(ReadOnlyMemory<byte> body)
@@ -50,7 +54,10 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
             ParameterTypes = reader.Has("parameterTypes") ? types : null,
             Session = Fields.Session.Read(reader) with { Database = reader.Read(Fields.Database) },
             Transaction = reader.Read(Fields.Transaction),
+            Isolation = reader.Read(Fields.Isolation),
         };
+        if (input is { Transaction: null, Isolation: not TransactionModes.ReadCommitted })
+            reader.Fault("isolation", $"An isolation level needs the field '{QueryTransaction.Field}'.");
         if (input.Transaction is not (null or QueryTransaction.New) && !TransactionScope.IsId(input.Transaction))
             reader.Fault(QueryTransaction.Field, $"Must be '{QueryTransaction.New}', or the header {QueryTransaction.Header}.");
         if (input is { TimeZone: not null, Dialect: not Postgres })
@@ -74,6 +81,9 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
             "The types of $1 and so on.", MaxParameters);
         public static readonly SpecField<string?> Database = Table.Text("database", "The name that three-part names start with.");
         public static readonly SpecField<string?> Transaction = Table.Text(QueryTransaction.Field, "The transaction that it runs in.");
+        public static readonly SpecField<string> Isolation = Table.Choice("isolation",
+            [TransactionModes.ReadCommitted, TransactionModes.RepeatableRead, TransactionModes.Serializable],
+            TransactionModes.ReadCommitted, "The isolation level of that transaction.");
         public static readonly SqlSession.Fields Session = new(Table);
     }
 }

@@ -149,4 +149,7 @@ public sealed record QueryRequest(string Query, IReadOnlyDictionary<string, Json
 
     /// <summary><c>new</c> begins a transaction. Its later requests have the value of the header Pipeline-Transaction.</summary>
     public string? Transaction { get; init; }
+
+    /// <summary>The isolation level of that transaction: <c>read committed</c>, <c>repeatable read</c> or <c>serializable</c>.</summary>
+    public string? Isolation { get; init; }
 }

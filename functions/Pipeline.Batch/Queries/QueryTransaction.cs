@@ -15,7 +15,7 @@ internal sealed class QueryTransaction : IDisposable
     /// <summary>In place of an id: begins a transaction if the statement is staged.</summary>
     public const string New = "new";
 
-    /// <summary>Has the transaction's id in the answer to a statement that is staged.</summary>
+    /// <summary>Has the transaction's id in the answer to a statement that is staged, or that locks what it reads.</summary>
     public const string Header = "Pipeline-Transaction";
 
     private readonly HttpContext _context;
@@ -25,6 +25,9 @@ internal sealed class QueryTransaction : IDisposable
 
     private QueryTransaction(HttpContext context, BatchPublisher publisher, TransactionRecord record) =>
         (_context, _publisher, _record) = (context, publisher, record);
+
+    /// <summary>Whether the transaction fails if another writer changes a table that this statement reads.</summary>
+    public bool LocksReads { get; set; }
 
     private Transactions Transactions => _publisher.Tables.Transactions;
 
@@ -43,32 +46,41 @@ internal sealed class QueryTransaction : IDisposable
     /// <summary>Runs COMMIT, ROLLBACK, SAVEPOINT and ROLLBACK TO. Returns false for other SQL.</summary>
     public async Task<bool> TryControlAsync(string sql, IDataPolicy policy, CancellationToken ct)
     {
-        const int MaxWords = 4;
-        var words = sql.TrimEnd().TrimEnd(';').Split((char[]?)null, MaxWords, StringSplitOptions.RemoveEmptyEntries);
-        if (!IsNew && words is [var only] && NameScope.Same(only, "ROLLBACK"))
+        var statement = IsNew ? null : Parse(sql);
+        if (_record.State != TransactionState.Open && statement is not TransactionStatement.Rollback) throw TransactionStore.Ended();
+        var running = statement switch
         {
-            await Transactions.AbortAsync(_record.Id, hasNoCommit: false, ct);
-            return true;
-        }
-
-        if (_record.State != TransactionState.Open) throw TransactionStore.Ended();
-        var running = (IsNew, words) switch
-        {
-            (false, [var verb]) when NameScope.Same(verb, "COMMIT") => CommitAsync(policy, ct),
-            (false, [var verb, var name]) when NameScope.Same(verb, "SAVEPOINT") => Transactions.SaveAsync(_record, name, ct),
-            (false, [var verb, var to, var name]) when NameScope.Same($"{verb} {to}", "ROLLBACK TO") =>
-                Transactions.RollBackToAsync(_record, name, ct),
+            TransactionStatement.Commit => CommitAsync(policy, ct),
+            TransactionStatement.Rollback => Transactions.AbortAsync(_record.Id, hasNoCommit: false, ct),
+            TransactionStatement.Savepoint { Name: var name } => Transactions.SaveAsync(_record, name, ct),
+            TransactionStatement.RollbackTo { Name: var name } => Transactions.RollBackToAsync(_record, name, ct),
             _ => null,
         };
         if (running is not null) await running;
         return running is not null;
     }
 
+    /// <summary>If the statement <see cref="LocksReads"/>, records the versions of its tables. That begins a new transaction.</summary>
+    public async Task LockReadsAsync(RelationCatalog relations, BatchSpec spec, CancellationToken ct)
+    {
+        if (!LocksReads) return;
+        var names = spec.Tables.Where(table => !table.Value.IsPast && spec.Handler.ReadsRowsOf(table.Key)).Select(table => table.Value.Name)
+            .Where(name => ObjectName.IsSegment(name) && !ConnectedName.Is(name)).Distinct().ToList();
+        // A plain folder has no versions, so it gets its log.
+        var tables = await Concurrent.SelectAsync(names, name => _publisher.Tables.FindAsync(relations, name, ct), ct);
+        _record = await Transactions.AddReadsAsync(_record, tables.OfType<DeltaSnapshot>(), ct);
+        _context.Response.Headers[Header] = _record.Id;
+    }
+
     /// <inheritdoc cref="Transactions.RebaseAsync"/>
     public async Task RebaseAsync(CancellationToken ct) => _record = await Transactions.RebaseAsync(_record, ct);
 
     /// <summary>Lets the calling asynchronous method see the staged commits.</summary>
-    public void Enter() => _scope = IsNew ? null : TransactionScope.Enter(_record);
+    public void Enter()
+    {
+        _scope?.Keep(_record);
+        _scope ??= IsNew ? null : TransactionScope.Enter(_record);
+    }
 
     /// <summary>Submits the job of a statement.</summary>
     /// <param name="spec">The statement.</param>
@@ -84,14 +96,14 @@ internal sealed class QueryTransaction : IDisposable
         var mode = await rules.ModeOfAsync(spec, use, ct);
         if (mode == TransactionMode.Outside && rules.FindObstacle(spec, use) is { } table)
         {
-            // A client commits because of this error, which it should not do for a statement that fails anyway.
+            // A COMMIT would not help a statement that fails anyway.
             await check();
-            throw new StorageException($"{spec.Handler.CommandOf(spec)} cannot be staged, and the transaction has changed '{table}'. "
-                + "Commit first.")
+            throw new StorageException($"{spec.Handler.CommandOf(spec)} cannot be rolled back, so it cannot use '{table}', which this "
+                + "transaction has changed. Run it after the COMMIT.")
             { Code = ErrorCodes.ActiveTransaction };
         }
 
-        if (mode == TransactionMode.Outside || (mode == TransactionMode.Reads && _record.Tables.Count == 0))
+        if (mode == TransactionMode.Outside || (mode == TransactionMode.Reads && !LocksReads && _record is { Tables: [], Grants: [] }))
         {
             TransactionScope.Leave();
             return await submit(null);
@@ -99,21 +111,36 @@ internal sealed class QueryTransaction : IDisposable
 
         var stages = mode == TransactionMode.Stages;
         var id = JobId.New(_publisher.Datasets.Time.GetUtcNow()) + TransactionScope.JobSuffix(_record.Id, stages);
-        await Transactions.StartJobAsync(await rules.LockAsync(spec, ct), id, ct);
+        var begins = IsNew;
+        await LockReadsAsync(_publisher.Datasets.Relations, spec, ct);
+        await Transactions.StartJobAsync(await new StagingRules(_publisher, _record).LockAsync(spec, ct), id, ct);
         try
         {
             var job = await submit(id);
             if (stages) _context.Response.Headers[Header] = _record.Id;
             return job;
         }
-        catch when (IsNew)
+        catch when (begins)
         {
+            _context.Response.Headers.Remove(Header);
             await Transactions.AbortAsync(_record.Id, hasNoCommit: true, CancellationToken.None);
             throw;
         }
     }
 
     public void Dispose() => _scope?.Dispose();
+
+    private static TransactionStatement? Parse(string sql)
+    {
+        try
+        {
+            return TransactionStatement.Parse(sql);
+        }
+        catch (SqlException e)
+        {
+            throw new SpecException("/query", e);
+        }
+    }
 
     private Task CommitAsync(IDataPolicy policy, CancellationToken ct) => AuditScope.RunAsync(async () =>
     {

@@ -12,6 +12,8 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
     public async Task<TransactionMode> ModeOfAsync(BatchSpec spec, DataUse use, CancellationToken ct)
     {
         var mode = spec.Handler.TransactionMode;
+        if (mode == TransactionMode.Stages && spec.Statement is ViewStatement)
+            return await CanRefreshAsync(spec.Output!.Dataset, use, ct) ? mode : TransactionMode.Outside;
         if (mode != TransactionMode.Stages || spec is not { Statement: CreateStatement or CatalogStatement, Output.Dataset: var name })
             return mode;
         if (await ConcernsStreamAsync(spec.Statement, name, use, ct)) return TransactionMode.Outside;
@@ -29,8 +31,9 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
     }
 
     /// <summary>Records the version of a target that a statement locks, and returns the latest record.</summary>
-    public Task<TransactionRecord> LockAsync(BatchSpec spec, CancellationToken ct) =>
-        publisher.Tables.Transactions.AddReadsAsync(record, spec.Handler.LocksTarget ? [spec.Output!.Dataset] : [], ct);
+    public async Task<TransactionRecord> LockAsync(BatchSpec spec, CancellationToken ct) =>
+        spec.Handler.LocksTarget && await _datasets.Log.FindAsync(spec.Output!.Dataset, ct) is { } target
+            ? await publisher.Tables.Transactions.AddReadsAsync(record, [target], ct) : record;
 
     /// <summary>A name that the transaction has changed, and that a statement which is not staged needs; null for none.</summary>
     public string? FindObstacle(BatchSpec spec, DataUse use) =>
@@ -50,6 +53,19 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
         if (definition.Behavior == DropBehavior.Cascade)
             concerned.AddRange(await ViewDependencies.FindAsync(_datasets.Relations, name, [name], ct));
         return concerned.Exists(relation => relation.View?.Stream is not null);
+    }
+
+    // A refresh after an erasure deletes the view's earlier versions, which no rollback could bring back.
+    private async Task<bool> CanRefreshAsync(string name, DataUse use, CancellationToken ct)
+    {
+        var inputs = await _datasets.Relations.ListAsync([.. use.InputDatasets.Append(name).Where(input => !ConnectedName.Is(input))], ct);
+        if (inputs.Exists(relation => relation.View?.Stream is not null)) return false;
+        foreach (var source in (await _datasets.Relations.FindOrUnreadableAsync(name, ct) as RefreshedView)?.State.Sources ?? [])
+        {
+            if (await SourceChanges.WasErasedAsync(_datasets, source, ct)) return false;
+        }
+
+        return await CanTakeOverAsync(name, ct);
     }
 
     private async Task<bool> CanRenameAsync(string name, string newName, CancellationToken ct) =>

@@ -48,11 +48,13 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
         var (id, stored, output) = ($"{run.JobId}~{run.Run}", ViewState.Of(view), plan.Output!);
         if (stored?.Run == id) return null;
         if (stored?.Run != Previous || (stored is null && view is not null)) throw new WriteConflictException(output.Dataset);
+        var state = State! with { Run = id, Version = (view?.Version ?? -1) + 1 };
+        if (TransactionScope.IsStaging) state = AsStaged(state, output.Dataset, await log.Staged.RunningAsync(ct));
         var change = new TableChange(plan.Statement!.Operation)
         {
             Added = added,
             Sources = plan.Sources,
-            View = State! with { Run = id, Version = (view?.Version ?? -1) + 1 },
+            View = state,
         };
         if (Mode == Full)
         {
@@ -76,4 +78,14 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
     public static async Task<bool> IsUnchangedAsync(DeltaLog log, DeltaSnapshot view, long version, CancellationToken ct) =>
         await log.ActionsSinceAsync(view, version, ct) is { } actions
         && !actions.Any(action => action.Add?.DataChange == true || action.Remove?.DataChange == true || action.MetaData is not null);
+
+    // Staged versions get other numbers at the COMMIT. So the view records those before the transaction, and its next refresh is full.
+    private ViewState AsStaged(ViewState state, string view, TransactionRecord transaction)
+    {
+        if (ErasesHistory) throw new WriteConflictException(view);
+        if (state.Sources.Select(source => source.Dataset).Append(view).All(name => transaction.Find(name) is null)) return state;
+        var sources = state.Sources.Select(source => source.Version is not null && transaction.Find(source.Dataset) is { } table
+            ? source with { TableId = table.Id, Version = table.Version } : source);
+        return state with { Version = -1, Sources = [.. sources] };
+    }
 }

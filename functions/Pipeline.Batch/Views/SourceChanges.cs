@@ -35,7 +35,7 @@ internal sealed record SourceChanges(DatasetSnapshot Added, DatasetSnapshot Remo
     /// <summary>Whether an erasure or a pseudonymisation has changed a source since it was read.</summary>
     public static async Task<bool> WasErasedAsync(DatasetCatalog datasets, ViewSource then, CancellationToken ct) =>
         then.Version is { } version && !ConnectedName.Is(then.Dataset)
-        && await datasets.Relations.FindOrUnreadableAsync(then.Dataset, ct) is { Table: { } table }
+        && await datasets.Relations.FindOrUnreadableAsync(then.Dataset, ct) is { Table: { } table } && version < table.Version
         && (await datasets.Log.ReadCommitAsync(table, version + 1, ct))?.Exists(action => action.IsErased) == true;
 
     /// <summary>Whether rows were only added, and their files are still there. A compaction may have replaced them.</summary>

@@ -78,6 +78,7 @@ internal sealed class QueryApi : IDisposable
         try
         {
             api.HasTransactions = options.HasTransactions && await api.ProbeTransactionsAsync(ct);
+            if (!api.HasTransactions) settings.RequireReadCommitted();
             if (!api.HasTransactions) await api.ProbeAsync(ct);
             if (api.KnowsSessions) settings.User = await api.ReadUserAsync(ct);
             return api;
@@ -126,6 +127,7 @@ internal sealed class QueryApi : IDisposable
     public async Task<Stream> QueryAsync(AppSql sql, CancellationToken ct)
     {
         var response = await SendAsync("api/query?format=arrow", BodyOf(sql), ct);
+        if (response.Headers.TryGetValues(TransactionHeader, out var values)) Transaction = values.First();
         if (response.StatusCode == HttpStatusCode.Accepted)
         {
             var id = (await ReadAsync<JobAccepted>(Task.FromResult(response), ct)).Id;
@@ -225,6 +227,7 @@ internal sealed class QueryApi : IDisposable
             Database = _settings.Database,
             Session = HasTemporaryTables ? _sessionId : null,
             Transaction = sql.IsOutsideTransaction ? null : Transaction,
+            Isolation = sql.IsOutsideTransaction || Transaction is null ? null : _settings.HigherIsolation,
         };
     }
 
@@ -351,5 +354,7 @@ internal sealed class QueryApi : IDisposable
         public string? Session { get; init; }
 
         public string? Transaction { get; init; }
+
+        public string? Isolation { get; init; }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings, Action<str
     {
         Transaction.EnsureUsable();
         if (!CatalogQueries.Concerns(sql))
-            return await ResultRows.OpenAsync(await api.QueryAsync(await ForAppAsync(sql, ct), ct), ct);
+            return await ResultRows.OpenAsync(await Transaction.QueryAsync(await ForAppAsync(sql, ct), ct), ct);
         var changes = SessionFunctions.SettingsChangedBy(sql);
         var rows = await Catalog.RunAsync(sql, ct);
         try

@@ -1,12 +1,16 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Pipeline.Sql;
 
 namespace Pipeline.Gateway;
 
 /// <summary>What SET and SHOW work on. A value that would change results takes effect or is rejected.</summary>
 internal sealed partial class SessionSettings
 {
+    public const string Isolation = "transaction_isolation";
+    public const string DefaultIsolation = "default_transaction_isolation";
+
     private const int MaxCount = 200;
     private const int MaxLength = 1_000;
 
@@ -18,7 +22,7 @@ internal sealed partial class SessionSettings
         ("client_encoding", "UTF8", true, null),
         ("client_min_messages", "notice", false, null),
         ("DateStyle", "ISO, MDY", true, "iso.*"),
-        ("default_transaction_isolation", "read committed", false, "read (un)?committed"),
+        (DefaultIsolation, TransactionModes.ReadCommitted, false, "read (un)?committed"),
         ("default_transaction_read_only", "off", true, null),
         ("extra_float_digits", "1", false, null),
         ("integer_datetimes", "on", true, "on"),
@@ -37,13 +41,14 @@ internal sealed partial class SessionSettings
         ("standard_conforming_strings", "on", true, "on|true"),
         ("statement_timeout", "0", false, null),
         ("TimeZone", "UTC", true, null),
-        ("transaction_isolation", "read committed", false, "read (un)?committed"),
+        (Isolation, TransactionModes.ReadCommitted, false, "read (un)?committed"),
         ("transaction_read_only", "off", false, null),
         ("transform_null_equals", "off", false, "off|false"),
     ];
 
     private readonly ImmutableDictionary<string, string> _initial;
     private readonly Dictionary<string, string> _reported = [];
+    private bool _hasOnlyReadCommitted;
     private TextStyle _style = new(SessionZone.Utc, ClientEncoding.Utf8);
 
     /// <param name="startup">The parameters of the startup message.</param>
@@ -63,6 +68,7 @@ internal sealed partial class SessionSettings
 
         foreach (Match option in Option().Matches(startup.GetValueOrDefault("options", "")))
             Set(option.Groups[1].Value.Replace('-', '_'), option.Groups[2].Value.Replace("\\ ", " ", StringComparison.Ordinal));
+        EndTransaction();
         _initial = State.Current;
     }
 
@@ -79,6 +85,12 @@ internal sealed partial class SessionSettings
     public IReadOnlyDictionary<string, string> Values => State.Current;
 
     public bool IsReadOnly => IsOn(Values["default_transaction_read_only"]) || IsOn(Values["transaction_read_only"]);
+
+    /// <summary>The transaction's isolation level; null for READ COMMITTED.</summary>
+    public string? HigherIsolation => Values[Isolation] == TransactionModes.ReadCommitted ? null : Values[Isolation];
+
+    /// <summary>Whether a statement of the open transaction has run at that level.</summary>
+    public bool IsIsolationFixed { get; set; }
 
     public bool WantsWarnings => !Values["client_min_messages"].Equals("error", StringComparison.OrdinalIgnoreCase);
 
@@ -108,15 +120,29 @@ internal sealed partial class SessionSettings
     {
         value = value is null ? _initial.GetValueOrDefault(name) : Normalize(name, value);
         name = _initial.TryGetKey(name, out var spelling) ? spelling : name;
+        if (name == Isolation && IsIsolationFixed && value != Values[name])
+            throw new PgException(SqlState.ActiveTransaction, "Set the isolation level before the transaction's first query.");
         State = new Snapshot(With(State.Current), isLocal ? State.Lasting : With(State.Lasting));
 
         ImmutableDictionary<string, string> With(ImmutableDictionary<string, string> values) =>
             value is null ? values.Remove(name) : values.SetItem(name, value);
     }
 
-    public void ResetAll() => State = new Snapshot(_initial, _initial);
+    public void ResetAll() => State = new Snapshot(_initial.SetItem(Isolation, Values[Isolation]), _initial);
 
-    public void EndTransaction() => State = State with { Current = State.Lasting };
+    public void EndTransaction()
+    {
+        var lasting = State.Lasting.SetItem(Isolation, State.Lasting[DefaultIsolation]);
+        State = new Snapshot(lasting, lasting);
+        IsIsolationFixed = false;
+    }
+
+    /// <summary>Rejects the higher isolation levels, for a session in which each statement commits by itself.</summary>
+    public void RequireReadCommitted()
+    {
+        _hasOnlyReadCommitted = true;
+        Normalize(Isolation, Values[Isolation]);
+    }
 
     /// <summary>The values that the client has to be told of.</summary>
     public IEnumerable<(string Name, string Value)> TakeChanges()
@@ -139,6 +165,8 @@ internal sealed partial class SessionSettings
             "TimeZone" when IsPostgres => SessionZone.Parse(value).Name,
             "TimeZone" when Matches("(etc/)?(utc|gmt)|[+-]?00?(:00)?") => known.Value,
             "TimeZone" => throw PgException.Unsupported($"TimeZone is always 'UTC' here, and cannot be '{value}'. Use --postgres-port."),
+            Isolation or DefaultIsolation when !_hasOnlyReadCommitted && Matches("repeatable read|serializable") =>
+                value.Trim('\'').ToLowerInvariant(),
             _ when known.Accepts is null => value,
             _ when Matches(known.Accepts) => known.Value,
             _ => throw PgException.Unsupported($"{known.Name} is always '{known.Value}' here, and cannot be '{value}'."),

@@ -39,30 +39,20 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
         Status = 'T';
     }
 
+    /// <summary>Runs a query. The app begins a transaction for it only if it locks what it reads.</summary>
+    public Task<Stream> QueryAsync(AppSql sql, CancellationToken ct) => RunAsync(mayBegin: true, () => api.QueryAsync(sql, ct));
+
     /// <summary>Runs a statement that changes data, and returns the numbers of its result by column.</summary>
     /// <param name="sql">The statement.</param>
     /// <param name="lasts">Whether it has an effect that others see.</param>
     /// <param name="ct">Cancels it.</param>
     public async Task<IReadOnlyDictionary<string, long>> WriteAsync(AppSql sql, bool lasts, CancellationToken ct)
     {
-        IReadOnlyDictionary<string, long> counts;
-        try
-        {
-            counts = await WriteOnceAsync(sql, ct);
-        }
-        catch (PgException e) when (e.State == SqlState.ActiveTransaction)
-        {
-            var staged = Staged;
-            await CommitStagedAsync();
-            _committed += Math.Max(staged, 1);
-            api.Warnings.Enqueue("The transaction's earlier changes have committed: this statement cannot be staged, and needs them.");
-            counts = await WriteOnceAsync(sql, ct);
-        }
-
+        var counts = await RunAsync(mayBegin: Status != 'I' || HasMoreStatements, () => api.WriteAsync(sql, ct));
         if (api.WasStaged) Staged++;
         else if (lasts) _committed++;
         if (!api.WasStaged && lasts && api.HasTransactions && Status == 'T')
-            api.Warnings.Enqueue("This statement cannot be staged. It has committed, and a ROLLBACK will not undo it.");
+            api.Warnings.Enqueue("This statement has committed at once, and a ROLLBACK will not undo it.");
         return counts;
     }
 
@@ -97,7 +87,7 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
         }
         catch (PgException e) when (_committed > 0 && e.State == SqlState.WriteConflict)
         {
-            throw new PgException(SqlState.NotSupported, $"{e.Message}\n{Committed(_committed)} already, as they could not be staged.");
+            throw new PgException(SqlState.NotSupported, $"{e.Message}\n{Committed(_committed)} already, as no transaction can hold them.");
         }
         finally
         {
@@ -121,10 +111,13 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
         if (TakeStaged() is { } id) await api.ControlAsync(id, "ROLLBACK").ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public async Task SaveAsync(string name)
+    public async Task SaveAsync(string name, CancellationToken ct)
     {
         if (Status == 'I') throw new PgException(SqlState.NoTransaction, "SAVEPOINT needs a transaction. Start one with BEGIN.");
         if (_savepoints.Count == MaxSavepoints) throw new PgException(SqlState.LimitExceeded, "There are too many savepoints.");
+        // What is read after the savepoint stays locked when that is rolled back, so the app's transaction must begin before it.
+        if (api.Transaction is null && settings.HigherIsolation is not null)
+            await (await QueryAsync(AppSql.Generated("SELECT 1"), ct)).DisposeAsync();
         if (api.Transaction is { } id) await api.ControlAsync(id, $"SAVEPOINT s{_savepoints.Count}");
         _savepoints.Add(new Savepoint(name, _committed, Staged, api.Transaction, settings.State));
     }
@@ -144,12 +137,13 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
         Status = 'T';
     }
 
-    private async Task<IReadOnlyDictionary<string, long>> WriteOnceAsync(AppSql sql, CancellationToken ct)
+    private async Task<T> RunAsync<T>(bool mayBegin, Func<Task<T>> statement)
     {
-        if (api.HasTransactions && (Status != 'I' || HasMoreStatements)) api.Transaction ??= QueryApi.NewTransaction;
+        if (api.HasTransactions && (mayBegin || settings.HigherIsolation is not null)) api.Transaction ??= QueryApi.NewTransaction;
+        settings.IsIsolationFixed = Status != 'I';
         try
         {
-            return await api.WriteAsync(sql, ct);
+            return await statement();
         }
         finally
         {
@@ -193,7 +187,7 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
     // A driver rolls back after an error, and then reports only what the rollback raised.
     private PgException CannotUndo(int statements)
     {
-        var reason = api.HasTransactions ? "Only changes to tables and plain views are staged" : "Each statement commits by itself";
+        var reason = api.HasTransactions ? "A transaction holds only changes to tables, views and grants" : "Each statement commits by itself";
         var message = $"ROLLBACK cannot undo changes: {Committed(statements)} already. "
             + $"{reason}. To go back, use 'pipeline datasets restore'.";
         if (_firstError is null) return PgException.Unsupported(message);

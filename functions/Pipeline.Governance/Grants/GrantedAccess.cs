@@ -200,7 +200,7 @@ internal sealed class GrantedAccess(
     }, ct);
 
     public override async Task<IReadOnlyList<string>> CheckAsync(AccessStatement statement, CancellationToken ct) =>
-        (await (await StatementsAsync(await grants.ReadAsync(ct), ct)).ApplyAsync(statement, ct)).Notices;
+        (await (await StatementsAsync(await ReadWithStagedAsync(ct), ct)).ApplyAsync(statement, ct)).Notices;
 
     public override async Task<IReadOnlyList<string>> RunAsync(AccessStatement statement, string id, CancellationToken ct)
     {
@@ -218,8 +218,17 @@ internal sealed class GrantedAccess(
         return notices;
     }
 
+    public override async Task<IReadOnlyList<string>> RestrictAsync(AccessStatement statement, string id, CancellationToken ct)
+    {
+        if (statement.Operation != AccessStatement.Grant)
+            return statement.Operation == AccessStatement.Revoke ? await RunAsync(statement, id, ct) : [];
+        var check = await CheckOfUserAsync(ct);
+        var closing = new AccessStatement(AccessStatement.Revoke, statement.On, [Privilege.All], ["PUBLIC"]);
+        return check.IsClosed(await check.Graph.GetAsync(Securables.SubjectOf(statement.On))) ? [] : await RunAsync(closing, id, ct);
+    }
+
     public override async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct) =>
-        await (await StatementsAsync(await grants.ReadAsync(ct), ct)).ShowAsync(show, ct);
+        await (await StatementsAsync(await ReadWithStagedAsync(ct), ct)).ShowAsync(show, ct);
 
     /// <summary>What the current user may do, by the rules as they are now.</summary>
     public async Task<AccessCheck> CheckOfUserAsync(CancellationToken ct) =>
@@ -269,6 +278,22 @@ internal sealed class GrantedAccess(
         var changes = await AudienceChanges.BetweenAsync(now.In(before, now.Graph.With(before, [])), now, principals.Value, ct);
         await changes.AddDependentsAsync(after.Objects.Keys.Where(subject => after.On(subject) != before.On(subject)), documents.Store, ct);
         return changes.Notices();
+    }
+
+    // The rules after the statements that the current transaction has staged.
+    private async Task<AccessRules> ReadWithStagedAsync(CancellationToken ct)
+    {
+        var rules = await grants.ReadAsync(ct);
+        if (TransactionScope.Current is not { } scope || await scope.FindAsync(documents.Log.Transactions, ct) is not { } record) return rules;
+        foreach (var table in record.Tables.Where(table => !rules.On(DataUse.Dataset(table.Name)).IsClosed))
+        {
+            if (record.DefinitionOf(table.Name)?.Origin is { } origin && rules.On(DataUse.Dataset(origin.Name)) is { IsClosed: true } moved)
+                rules = rules.With(DataUse.Dataset(table.Name), moved);
+        }
+
+        foreach (var grant in StagedGrants.Of(record).Where(grant => grant.Job != scope.Job))
+            (rules, _) = await (await StatementsAsync(rules, ct)).ApplyAsync(grant.Statement, ct);
+        return rules;
     }
 
     // Nothing is denied because of the cache: another instance may just have granted it.

@@ -75,10 +75,24 @@ internal sealed class QueryParser
             query = query with { OrderBy = Expressions.ParseOrderBy() };
         }
 
+        ParseLocking();
         query = Limited(query);
-        if (_tokens.At("for")) throw Errors.Unsupported("FOR UPDATE or FOR SHARE", "Rows are not locked; remove the clause.");
+        ParseLocking();
         if (with is null) return query;
         return (query.With is null ? query : AsSubquery(query)) with { With = with };
+    }
+
+    // All clauses mean the same here: the COMMIT checks every table of the statement.
+    private void ParseLocking()
+    {
+        while (_tokens.Accept("for"))
+        {
+            if (_tokens.AcceptAny("update", "no key update", "share", "key share") is null) throw _tokens.Unexpected("UPDATE or SHARE");
+            if (_tokens.Accept("of")) _tokens.List(_tokens.Name);
+            if (_tokens.At("nowait") || _tokens.At("skip locked"))
+                throw Errors.Unsupported("NOWAIT or SKIP LOCKED", "Nobody waits for a lock here: the later COMMIT fails. Remove the words.");
+            _tokens.HasLockingClause = true;
+        }
     }
 
     public WithClause? ParseWith()

@@ -37,6 +37,9 @@ internal sealed class TokenCursor
     /// <summary>Whether the name of a new column has lost its capitals.</summary>
     public bool HasFoldedAlias { get; private set; }
 
+    /// <summary>Whether FOR UPDATE or FOR SHARE has been parsed.</summary>
+    public bool HasLockingClause { get; set; }
+
     /// <summary>The types that were parsed, by the number of their first token.</summary>
     public Dictionary<int, (TypeName Type, int End)> Types { get; } = [];
 

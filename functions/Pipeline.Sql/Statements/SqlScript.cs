@@ -110,18 +110,16 @@ internal static class SqlScript
     // The open transaction starts with the statement at an index.
     private static bool TryBeginOrEnd(string sql, List<ScriptStatement> statements, ref int? begun)
     {
-        string[] verbs = ["BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT"];
-        if (!SqlTokens.StartsWith(sql, verbs)) return false;
+        if (TransactionStatement.Parse(sql) is not { } statement) return false;
         var tokens = new SqlTokens(sql);
-        var verb = tokens.Peek();
-        var begins = verb is "BEGIN" or "START";
+        var begins = statement is TransactionStatement.Begin { Modes: var modes }
+            && modes is { Isolation: null or TransactionModes.ReadCommitted, IsReadOnly: not true };
+        if (!begins && statement is not (TransactionStatement.Commit or TransactionStatement.Rollback))
+            throw tokens.Unsupported("A savepoint or a transaction's mode in a script", "Remove it, or use --postgres-port.");
         if (begins && begun is not null) throw tokens.Error("A transaction is open already. End it with COMMIT first.");
-        if (!begins && begun is null) throw tokens.Error($"{verb} needs an earlier BEGIN.");
-        tokens.Skip();
-        if (!tokens.Accept("TRANSACTION")) tokens.Accept("WORK");
-        if (!tokens.AtEnd) throw tokens.Unsupported($"{verb} … {tokens.Peek()} in a script", "Remove it, or use --postgres-port.");
+        if (!begins && begun is null) throw tokens.Error($"{tokens.Peek()} needs an earlier BEGIN.");
         for (var i = begun ?? statements.Count; i < statements.Count; i++)
-            statements[i] = statements[i] with { Block = new ScriptBlock(begun!.Value + 1, Commits: verb is "COMMIT" or "END") };
+            statements[i] = statements[i] with { Block = new ScriptBlock(begun!.Value + 1, Commits: statement is TransactionStatement.Commit) };
         begun = begins ? statements.Count : null;
         return true;
     }

@@ -138,6 +138,10 @@ internal class DataAccess
     /// <summary>Runs a statement, once for an id, and returns the same.</summary>
     public virtual Task<IReadOnlyList<string>> RunAsync(AccessStatement statement, string id, CancellationToken ct) => throw Unsupported();
 
+    /// <summary>The same for only that part of it which takes rights away: a REVOKE, or the closing of its object by a GRANT.</summary>
+    public virtual Task<IReadOnlyList<string>> RestrictAsync(AccessStatement statement, string id, CancellationToken ct) =>
+        throw Unsupported();
+
     /// <summary>The grants on objects on which the user has a privilege.</summary>
     public virtual Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct) => throw Unsupported();
 

@@ -31,6 +31,8 @@ internal static class TableReplacement
         return
         [
             .. actions.Where(action => action is { Protocol: null, MetaData: null }),
+            .. ReadPosition.AfterReplace(old, isEmpty: true).ExceptBy(created.Transactions.Keys, position => position.AppId)
+                .Select(position => new DeltaAction { Txn = position }),
             new() { Protocol = TableConstraints.Of(created).Require(old.Protocol) },
             new() { MetaData = old.Layout.RecordIn(created.Metadata with { Id = old.Metadata.Id, Configuration = settings }) },
         ];

@@ -24,7 +24,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             var review = await catalog.Access.BeginReviewAsync([.. redefined], ct);
             record = await PrepareAsync(record, checks, commits, warnings, ct);
             // From here on, a client that goes away must not leave tables locked.
-            record = await DecideAsync(record, checks, CancellationToken.None);
+            record = await DecideAsync(record, checks, warnings, CancellationToken.None);
             await FinishAsync(record, commits, warnings, CancellationToken.None);
             warnings.AddRange(await review.EndAsync(CancellationToken.None));
         }
@@ -32,7 +32,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         {
             warnings.Add(AfterCommit.Warning("transaction", e));
         }
-        catch (StorageException e) when (e is IncompatibleColumnsException or { Code: ErrorCodes.WriteConflict })
+        catch (StorageException e) when (e is IncompatibleColumnsException or DataPolicyException or { Code: ErrorCodes.WriteConflict })
         {
             await transactions.AbortAsync(record.Id, hasNoCommit: true, CancellationToken.None);
             throw;
@@ -95,7 +95,8 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             await read.EnsureHoldsAsync(catalog.Log, latest, ct);
         }, ct);
 
-    private async Task<TransactionRecord> DecideAsync(TransactionRecord record, List<ConflictCheck> checks, CancellationToken ct)
+    private async Task<TransactionRecord> DecideAsync(
+        TransactionRecord record, List<ConflictCheck> checks, List<string> warnings, CancellationToken ct)
     {
         record = await _records.TryWriteAsync(record with { State = TransactionState.Committing }, ct) ?? throw TransactionStore.Ended();
         foreach (var check in checks)
@@ -109,8 +110,10 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             }
         }
 
+        // A transaction that only reads has seen one moment, as each of its statements has checked.
+        if (record is { Tables: [], Grants: [] } || record.IsOneCommit()) return record;
         await CheckReadsAsync(record, ct);
-        if (checks.Count == 0 || record.IsOneCommit()) return record;
+        await new StagedGrants(catalog).RestrictAsync(record, warnings, ct);
         record = await _records.TryWriteAsync(record with { State = TransactionState.Committed }, ct) ?? throw TransactionStore.Ended();
         CommitTracker.MarkCommitted();
         return record;
@@ -125,6 +128,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
                 + "The transaction's changes to that table are lost, and those to its other tables stand. Repeat the lost ones.");
         }
 
+        await new StagedGrants(catalog).ApplyAsync(record, warnings, ct);
         await _records.DeleteAsync(record, ct);
         await Concurrent.ForEachAsync(commits, async commit =>
         {

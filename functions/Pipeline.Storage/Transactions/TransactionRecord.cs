@@ -88,6 +88,12 @@ internal sealed record TransactionRecord(string Id, string? Owner)
     /// <summary>How many commits it had at each savepoint.</summary>
     public IReadOnlyDictionary<string, int> Savepoints { get; init; } = new Dictionary<string, int>();
 
+    /// <summary>Its statements about grants, in their order.</summary>
+    public IReadOnlyList<StagedGrant> Grants { get; init; } = [];
+
+    /// <summary>How many of those it had at each savepoint.</summary>
+    public IReadOnlyDictionary<string, int> GrantSavepoints { get; init; } = new Dictionary<string, int>();
+
     public DateTimeOffset UpdatedAt { get; init; }
 
     /// <summary>Tells a writer whose answer was lost that the stored record is its own.</summary>
@@ -111,7 +117,7 @@ internal sealed record TransactionRecord(string Id, string? Owner)
 
     /// <summary>Whether one new version of one table is all that it publishes, so that it needs no locks.</summary>
     public bool IsOneCommit() => Tables is [{ IsReserved: false } only] && DefinitionOf(only.Name)?.Effect != StagedEffect.CreatesView
-        && Reads.All(read => read.Name == only.Name);
+        && Grants.Count == 0 && Reads.All(read => read.Name == only.Name);
 
     public string PathOf(StagedCommit commit) => $"{commit.Table}/{Folder}/{Id}/{commit.File}.json";
 }

@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Storage;
 
 /// <summary>Begins and ends transactions over tables. <see cref="StagedLog"/> is how their statements read and write.</summary>
@@ -36,20 +38,20 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
         return tables.SequenceEqual(record.Tables) ? record : await WriteAsync(record with { Tables = tables }, ct);
     }
 
-    /// <summary>Adds the tables among some names to a transaction's <see cref="TransactionRecord.Reads"/>, before they are read.</summary>
-    public async Task<TransactionRecord> AddReadsAsync(TransactionRecord record, IEnumerable<string> names, CancellationToken ct)
+    /// <summary>Adds tables to a transaction's <see cref="TransactionRecord.Reads"/> before they are read, and stores it.</summary>
+    public async Task<TransactionRecord> AddReadsAsync(TransactionRecord record, IEnumerable<DeltaSnapshot> tables, CancellationToken ct)
     {
-        TransactionScope.Leave();
-        var added = names.Where(name => ObjectName.IsSegment(name) && !ConnectedName.Is(name) && record.DefinitionOf(name) is null)
-            .Except(record.Reads.Select(read => read.Name)).ToList();
-        var tables = await Concurrent.SelectAsync(added, name => catalog.Log.FindAsync(name, ct), ct);
-        var reads = tables.OfType<DeltaSnapshot>()
-            .Select(table => new ReadVersion(table.Dataset, table.Metadata.Id, record.Find(table.Dataset)?.Version ?? table.Version)).ToList();
-        return reads.Count == 0 ? record : await WriteAsync(record with { Reads = [.. record.Reads, .. reads] }, ct);
+        var reads = tables.Where(table => record.DefinitionOf(table.Dataset) is null && !SchemaNames.IsTemporary(table.Dataset))
+            .Select(table => new ReadVersion(table.Dataset, table.Metadata.Id, record.Find(table.Dataset)?.Version ?? table.Version));
+        var all = record.Reads.UnionBy(reads, read => read.Name).ToList();
+        return all.Count == record.Reads.Count && record.ETag is not null ? record : await WriteAsync(record with { Reads = all }, ct);
     }
 
-    public Task SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) =>
-        WriteAsync(record with { Savepoints = new Dictionary<string, int>(record.Savepoints) { [savepoint] = record.Commits.Count } }, ct);
+    public Task SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) => WriteAsync(record with
+    {
+        Savepoints = new Dictionary<string, int>(record.Savepoints) { [savepoint] = record.Commits.Count },
+        GrantSavepoints = new Dictionary<string, int>(record.GrantSavepoints) { [savepoint] = record.Grants.Count },
+    }, ct);
 
     /// <summary>Undoes the commits after a savepoint.</summary>
     public async Task RollBackToAsync(TransactionRecord record, string savepoint, CancellationToken ct)
@@ -61,6 +63,7 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
         {
             RunningJob = null,
             Commits = kept,
+            Grants = [.. record.Grants.Take(record.GrantSavepoints.GetValueOrDefault(savepoint))],
             Tables = [.. record.Tables.IntersectBy(kept.Select(commit => commit.Table), table => table.Name)],
             Savepoints = record.Savepoints.Where(other => other.Value <= count).ToDictionary(),
         }, ct);

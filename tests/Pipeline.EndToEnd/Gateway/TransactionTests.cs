@@ -122,21 +122,38 @@ public sealed class TransactionTests(GatewaySite site) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task StatementThatCannotBeStaged_Warns_AndCommitsOnlyTheChangesThatItNeeds()
+    public async Task StatementThatCannotBeStaged_Warns_OrFailsIfItNeedsTheStagedChanges()
     {
         var warnings = new List<string>();
         _own.Notice += (_, notice) => warnings.Add(notice.Notice.MessageText);
 
-        await _own.ExecuteAsync("begin; delete from a; create materialized view b as select 1 as id; savepoint s");
-        await _own.FailsAsync("create materialized view c as select nowhere from a");
-        Assert.Equal("1|0; 2|0", await RowsAsync(_other));
+        await _own.ExecuteAsync($"begin; delete from a; create schema {_schema}_more; savepoint s");
+        Assert.Equal("25001", (await _own.FailsAsync("optimize a")).SqlState);
         await _own.ExecuteAsync("rollback to s");
-        await _own.ExecuteAsync("optimize a");
 
-        Assert.Equal("", await RowsAsync(_other));
-        Assert.Equal(2, warnings.Count(warning => warning.Contains("a ROLLBACK will not undo it", StringComparison.Ordinal)));
-        Assert.Single(warnings, warning => warning.Contains("earlier changes have committed", StringComparison.Ordinal));
-        Assert.StartsWith("ROLLBACK cannot undo changes: 3 statements", (await _own.FailsAsync("rollback")).MessageText);
+        Assert.Single(warnings, warning => warning.Contains("a ROLLBACK will not undo it", StringComparison.Ordinal));
+        Assert.StartsWith("ROLLBACK cannot undo changes: 1 statement", (await _own.FailsAsync("rollback")).MessageText);
+        Assert.Equal("1|0; 2|0", await RowsAsync(_other));
+    }
+
+    [Theory]
+    [InlineData("begin; select * from a", null)]
+    [InlineData("begin; select * from a where id = 1 order by id for update of a limit 1", "40001")]
+    [InlineData("begin; lock table a, b in share mode", "40001")]
+    [InlineData("begin isolation level repeatable read; select * from a", "40001")]
+    [InlineData("begin; set transaction isolation level serializable; savepoint s; select * from a; rollback to s", "40001")]
+    public async Task Commit_AfterAnotherWriterHasChangedWhatItRead_FailsIfThatWasLocked(string read, string? state)
+    {
+        await _own.ExecuteAsync("create table b (id int)");
+        await _own.ExecuteAsync($"{read}; insert into b values (1)");
+        await _other.ExecuteAsync("update a set n = 1");
+
+        var error = await Record.ExceptionAsync(() => _own.ExecuteAsync("commit"));
+
+        Assert.Equal(state, error is null ? null : Assert.IsType<PostgresException>(error).SqlState);
+        Assert.Equal("read committed", await _own.TextAsync("show transaction_isolation"));
+        await _own.ExecuteAsync($"{read}; insert into b values (2); commit");
+        Assert.Equal(state is null ? "1; 2" : "2", await _other.TextAsync("select id from b order by id"));
     }
 
     [Theory]

@@ -39,7 +39,7 @@ public sealed class BorderTests(DialectSite site)
     [InlineData("select nope from t", "42703", "\"nope\" not found")]
     [InlineData("select * from nope", "42P01", "'nope'")]
     [InlineData("select i from t, u", "42702", "ambiguous")]
-    [InlineData("select * from t for update", "0A000", "FOR UPDATE")]
+    [InlineData("select * from t for update skip locked", "0A000", "SKIP LOCKED")]
     [InlineData("select s collate \"de_DE\" from t", "0A000", "collation")]
     [InlineData("select substring(s from 'a|al') from t", "0A000", "several ways")]
     [InlineData(@"select s ~ '(a)\1' from t", "0A000", @"\1")]

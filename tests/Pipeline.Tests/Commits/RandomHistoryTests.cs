@@ -23,11 +23,27 @@ public sealed class RandomHistoryTests
         Assert.Empty(handlers.Except(steps.Select(step => StatementHandler.For(StatementParser.Classify(step.Sql)).GetType())));
     }
 
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Workloads_Alone_Succeed()
+    {
+        await using var cluster = await TestCluster.StartAsync(seed: 1, hosts: 2);
+        var history = await History.StartAsync(cluster, "Alone");
+        foreach (var make in Workloads.All)
+        {
+            await history.ResetAsync();
+            await history.RunAloneAsync(new Workload(Steps.DefineView(history.Names.View, history.Names.B)));
+            await history.RunAloneAsync(make(history.Steps, history.Names));
+            await history.CheckAsync();
+        }
+    }
+
     [Theory]
     [MemberData(nameof(Seeds))]
     [Trait("Tier", "Full")]
-    public async Task Sessions_UnderFaults_SeeWhatTheModelAllows(int seed)
+    public async Task Sessions_UnderFaults_SeeWhatTheModelAllows(int number)
     {
+        var seed = TestTier.Seed(0) + number;
         await using var cluster = await TestCluster.StartAsync(seed);
         var history = await History.StartAsync(cluster, $"Seed {seed}");
         var random = new Random(seed);

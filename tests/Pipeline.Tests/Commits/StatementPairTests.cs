@@ -26,8 +26,9 @@ public sealed class StatementPairTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task Workload_WithAnyRequestLate_EndsAsTheModelAllows(int seed)
+    public async Task Workload_WithAnyRequestLate_EndsAsTheModelAllows(int number)
     {
+        var seed = TestTier.Seed(0) + number;
         await using var cluster = await TestCluster.StartAsync(seed, hosts: 2);
         var history = await History.StartAsync(cluster, $"Seed {seed}");
         var random = new Random(seed);

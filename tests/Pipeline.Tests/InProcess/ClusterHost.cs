@@ -12,7 +12,7 @@ namespace Pipeline.Tests.InProcess;
 internal sealed record HostResponse(HttpStatusCode Status, string Body, string? Transaction);
 
 /// <summary>An instance of the whole app in a <see cref="TestCluster"/>. Its timers and blob triggers are off.</summary>
-internal sealed class ClusterHost : IAsyncDisposable
+internal sealed class ClusterHost(TestCluster cluster) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _killed = new();
     private TestHost _host = null!;
@@ -21,12 +21,14 @@ internal sealed class ClusterHost : IAsyncDisposable
 
     public IServiceProvider Services => _host.Host.Services;
 
-    public async Task StartAsync(TestCluster cluster, int number)
+    public async Task StartAsync(int number)
     {
         var settings = AppFunction.All.Where(function => function.Trigger is TimerTriggerAttribute or BlobTriggerAttribute
                 or EventHubTriggerAttribute)
             .ToDictionary(function => $"AzureWebJobs.{function.Name}.Disabled", _ => (string?)"true");
         settings["PipelineConnections:lake:directory"] = cluster.Lake;
+        settings["PipelineConnections:lake:writable"] = "true";
+        settings["Pipeline:EventHubs:Hubs:events:Partitions"] = "1";
         var client = new StorageClient(cluster.Storage, number, _killed.Token);
         _host = await TestHost.StartAsync(
             [typeof(PipelineApp)],
@@ -53,7 +55,7 @@ internal sealed class ClusterHost : IAsyncDisposable
     public async Task<HostResponse> SendAsync(HttpMethod method, string route, string? body = null, string? key = null)
     {
         using var request = new HttpRequestMessage(method, $"api/{route}") { Content = body is null ? null : new StringContent(body) };
-        request.Headers.Add("x-functions-key", key ?? _host.Host.FunctionKey);
+        request.Headers.Add("x-functions-key", key ?? cluster.OperatorKey);
         try
         {
             using var response = await _host.Client.SendAsync(request, _killed.Token);

@@ -26,6 +26,9 @@ internal sealed class ClusterSession(TestCluster cluster, string? key = null)
     /// <summary>The host that gets all requests; null for a random one each time.</summary>
     public ClusterHost? Host { get; init; }
 
+    /// <summary>The isolation level of its transactions; null for the default.</summary>
+    public string? Isolation { get; init; }
+
     /// <summary>Runs statements that must succeed, and returns the rows of the last one.</summary>
     public async Task<string> RunAsync(params string[] statements)
     {
@@ -47,6 +50,7 @@ internal sealed class ClusterSession(TestCluster cluster, string? key = null)
     {
         var body = new JsonObject { ["query"] = sql };
         if (_transaction is not null) body["transaction"] = _transaction;
+        if (_transaction is not null && Isolation is not null) body["isolation"] = Isolation;
         var isLocal = sql == "begin" || (sql is "commit" or "rollback" && _transaction is null or Unstarted);
         if (sql is "begin" or "commit" or "rollback") _transaction = sql == "begin" ? Unstarted : null;
         return isLocal ? new Reply.Done() : await SendAsync(HttpMethod.Post, "query", body.ToJsonString());

@@ -39,6 +39,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The folder of the connection <c>lake</c>.</summary>
     public string Lake { get; }
 
+    /// <summary>The key of an operator whom all hosts know.</summary>
+    public string OperatorKey { get; private set; } = "";
+
     /// <summary>The hosts that are alive.</summary>
     public IReadOnlyList<ClusterHost> Hosts => _hosts.FindAll(host => !host.IsKilled);
 
@@ -47,6 +50,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         var cluster = new TestCluster(seed);
         for (var i = 0; i < hosts; i++) await cluster.AddHostAsync();
+        cluster.OperatorKey = await cluster.AddUserAsync("admin", "operator");
         return cluster;
     }
 
@@ -124,8 +128,8 @@ internal sealed class TestCluster : IAsyncDisposable
 
     private async Task AddHostAsync()
     {
-        var host = new ClusterHost();
-        await host.StartAsync(this, _hosts.Count);
+        var host = new ClusterHost(this);
+        await host.StartAsync(_hosts.Count);
         _hosts = _hosts.Add(host);
     }
 }

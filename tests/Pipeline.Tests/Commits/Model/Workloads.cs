@@ -52,6 +52,8 @@ internal static class Workloads
     public static IReadOnlyList<Func<Steps, Names, Workload>> Others { get; } =
     [
         (_, n) => new(Steps.DropView(n.View)),
+        (s, n) => Transaction(s.Insert(n.A), Steps.Materialize(n.Materialized, n.A)),
+        (s, n) => Transaction(s.Copy(n.C, n.B), Steps.Neutral($"grant select on {n.C} to {History.Auditor}")),
         (_, n) => Transaction(Steps.DefineView(n.View, n.B)),
         (s, n) => new(Steps.Neutral($"alter table {n.A} add column c{s.NextNumber()} int default 1", n.A)),
         (s, n) => new(Steps.Neutral($"copy (from {n.A}) to 'lake:export{s.NextNumber()}.csv'", n.A)),

@@ -1,0 +1,106 @@
+using Pipeline.Storage;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Commits;
+
+/// <summary>A dropped table leaves its log's entries taken, and its name free for anything.</summary>
+[Trait("Tier", "Full")]
+public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedCluster>
+{
+    private const string Container = DatasetFolders.Container;
+
+    private readonly TestCluster _cluster = shared.Cluster;
+    private readonly ClusterSession _sql = new(shared.Cluster);
+
+    [Fact]
+    public async Task Table_OnAUsedName_CountsItsOwnVersions_AndKeepsThemThroughRenames()
+    {
+        await _sql.RunAsync("create table t as select 0 n", "insert into t values (0)", "drop table t");
+        await _sql.RunAsync("create table t as select 1 n", "insert into t values (2)");
+        await _sql.RunAsync("alter table t rename to u", "insert into u values (3)", "alter table u rename to t");
+        await _sql.RunAsync("drop table t", "undrop table t", "delete from t where n = 1");
+
+        string[] versions = ["1", "1 2", "1 2", "1 2 3", "1 2 3", "1 2 3", "1 2 3", "2 3"];
+        foreach (var (version, rows) in versions.Index()) Assert.Equal(rows, await _sql.RunAsync($"from t at (version => {version})"));
+    }
+
+    [Fact]
+    public async Task Rebuild_InATransaction_WritesNoEntryOfALiveTableTwice()
+    {
+        _cluster.Storage.TakeRequests();
+
+        await _sql.RunAsync("begin", "create table m as select 1 n", "commit", "begin", "create table next as select 2 n");
+        await _sql.RunAsync("alter table m rename to m_old", "alter table next rename to m", "commit");
+
+        var entries = _cluster.Storage.TakeRequests().Where(request => request.IsChange).Select(request => request.Path)
+            .Where(path => path.StartsWith("datasets/m", StringComparison.Ordinal) && DeltaPath.Parse(path) is not null).ToList();
+        Assert.NotEmpty(entries);
+        Assert.Distinct(entries);
+    }
+
+    [Fact]
+    public async Task Name_OfAPurgedTable_HasNoValuesLeft_AndTakesAViewAFolderOrAnotherCase()
+    {
+        await _sql.RunAsync("create table free as select 'confidential' s", "drop table free purge");
+
+        foreach (var path in PathsOf("free")) Assert.Equal(-1, (await ReadAsync(path)).AsSpan().IndexOf("confidential"u8));
+        Assert.DoesNotContain("free", await _sql.RunAsync("show tables"), StringComparison.Ordinal);
+        Assert.Equal("1", await _sql.RunAsync("create view free as select 1 n", "from free"));
+        Assert.Equal("2", await _sql.RunAsync("drop view free", "create table \"Free\" as select 2 n", "from free"));
+        var file = await ReadAsync(PathsOf("Free").Single(DatasetFolders.IsTableFile));
+        await _sql.RunAsync("drop table free");
+        await WriteAsync("free/copied.parquet", file);
+        Assert.Equal("2", await _sql.RunAsync("from free"));
+        Assert.Equal("2 3", await _sql.RunAsync("insert into free values (3)", "from free"));
+    }
+
+    [Fact]
+    public async Task DeltaTable_CopiedOverAVacantLog_IsReported_AndOpensAfterTheRemedy()
+    {
+        await _sql.RunAsync("create table saved as select 1 n", "create table lost as select 2 n", "drop table lost");
+
+        await CopyAsync();
+        Assert.Contains("Delete the dataset", $"{await _sql.TryAsync("from lost")}", StringComparison.Ordinal);
+        Assert.IsType<Reply.Done>(await _sql.SendAsync(HttpMethod.Delete, "datasets/lost"));
+        await CopyAsync();
+
+        Assert.Equal("1", await _sql.RunAsync("from lost"));
+
+        async Task CopyAsync()
+        {
+            foreach (var path in PathsOf("saved")) await WriteAsync($"lost{path["saved".Length..]}", await ReadAsync(path));
+        }
+    }
+
+    [Fact]
+    public async Task VacantLog_IsRemovedAfterTheRetention_AndACreateThatIsLateForThatStartsOver()
+    {
+        await _sql.RunAsync("create table old as select 1 n", "drop table old");
+        var host = _cluster.Hosts[0];
+        await ExpireAsync(days: 6);
+        Assert.NotEmpty(PathsOf("old"));
+        using var held = _cluster.Storage.Hold(request => request.IsChange && DeltaPath.Parse(request.Path) is not null);
+        var creating = host.Get<TableCommitter>().CommitAsync("old", _ => new TableChange("WRITE") { Columns = [new("n", "INTEGER")] }, default);
+        await held.Sent;
+
+        await ExpireAsync(days: 2);
+        Assert.Empty(PathsOf("old"));
+        held.Release();
+        await creating;
+
+        Assert.Equal([DeltaPath.Commit("old", 0)], PathsOf("old"));
+
+        Task ExpireAsync(int days)
+        {
+            _cluster.Clock.Advance(TimeSpan.FromDays(days));
+            return host.Get<TableCommitter>().Deletion.ExpireAsync(host.Get<DatasetCatalog>().Relations, default);
+        }
+    }
+
+    private List<string> PathsOf(string name) => [.. _cluster.Storage.Objects.Paths(Container).Where(path => path.Split('/')[0] == name)];
+
+    private Task<byte[]> ReadAsync(string path) => _cluster.Storage.Objects.ReadAllAsync(Container, path, default);
+
+    private Task<ObjectInfo> WriteAsync(string path, byte[] content) =>
+        _cluster.Storage.Objects.WriteAsync(Container, path, new MemoryStream(content), WriteCondition.None, default);
+}

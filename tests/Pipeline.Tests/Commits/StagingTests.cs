@@ -1,0 +1,136 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Commits;
+
+/// <summary>Loads, refreshes and grants take effect at the COMMIT, and a rollback leaves nothing of them.</summary>
+[Trait("Tier", "Full")]
+public sealed class StagingTests(SharedCluster shared) : IClassFixture<SharedCluster>
+{
+    private readonly TestCluster _cluster = shared.Cluster;
+    private readonly ClusterSession _one = new(shared.Cluster);
+    private readonly ClusterSession _other = new(shared.Cluster);
+
+    [Fact]
+    public async Task CopyInto_AfterARollbackAConflictAndASwap_HasLoadedItsFileOnce()
+    {
+        const string Load = "copy into loaded from 'lake:week.csv'";
+        await File.WriteAllTextAsync(Path.Combine(_cluster.Lake, "week.csv"), "n\n7\n");
+        await _one.RunAsync("create table loaded as select 1 n", "begin", "truncate loaded", Load, "rollback", "begin", Load);
+        await _other.RunAsync("begin", Load, Load, "commit");
+
+        Assert.Equal(ErrorCodes.WriteConflict, await _one.FailAsync("commit"));
+        await _one.RunAsync("begin", "alter table loaded rename to kept", "create table loaded (n int)", "commit");
+
+        Assert.Equal("1 7", await _one.RunAsync("copy into kept from 'lake:week.csv'", "from kept"));
+        Assert.Equal("7", await _one.RunAsync(Load, "from loaded"));
+    }
+
+    [Fact]
+    public async Task Refresh_OverStagedRows_IsRolledBackWithThem_AndLaterRefreshesMissNoRow()
+    {
+        const string Refresh = "refresh materialized view shown";
+        await _one.RunAsync("create table parts as select 1 n", "create materialized view shown as from parts");
+
+        Assert.Equal("", await _one.RunAsync("begin", "delete from parts", Refresh, "from shown"));
+        Assert.Equal("1 1", await _one.RunAsync("rollback", "from shown union all from parts"));
+        await _one.RunAsync("begin", "insert into parts values (2)", Refresh, "insert into parts values (3)", "commit");
+
+        Assert.Equal("1 2", await _other.RunAsync("from shown"));
+        Assert.Equal("1 2 3", await _other.RunAsync(Refresh, "from shown"));
+    }
+
+    [Fact]
+    public async Task MaterializedView_ThatIsSwappedForANewOne_IsRefreshedByTheNewQuery()
+    {
+        await _one.RunAsync("create table raw as select 1 n", "create materialized view model as from raw");
+
+        await _one.RunAsync(
+            "begin", "create materialized view model_tmp as select 10 * n n from raw", "alter materialized view model rename to model_old",
+            "alter materialized view model_tmp rename to model", "commit", "drop materialized view model_old");
+
+        Assert.Equal("10 20", await _one.RunAsync("insert into raw values (2)", "refresh materialized view model", "from model"));
+    }
+
+    [Fact]
+    public async Task Grant_TakesEffectAtTheCommit_UnderTheNameThatItsTableHasThen()
+    {
+        const string Grant = "grant select on wages to analyst";
+        await _one.RunAsync("create table wages as select 1 n", "revoke all on wages from public", "begin", Grant, "rollback");
+        await _one.RunAsync("begin", "insert into wages values (2)", "savepoint s", Grant, "rollback to s", "commit");
+        Assert.Contains("analyst", await _one.RunAsync("begin", Grant, "show grants on wages"), StringComparison.Ordinal);
+        await AssertIsClosedAsync("wages");
+
+        await _one.RunAsync("alter table wages rename to fees", "commit");
+
+        Assert.Equal("1 2", await shared.Analyst.RunAsync("from fees"));
+    }
+
+    [Fact]
+    public async Task Table_ThatItsTransactionCloses_IsClosedWhenItAppears()
+    {
+        await _cluster.AddUserAsync("clerk", "analyst");
+        await _one.RunAsync("begin", "create table bids as select 1 n", "grant select on bids to clerk");
+        using var held = _cluster.Storage.Hold(request => request is { IsChange: true, Path: "datasets/bids/_SUCCESS" });
+
+        var committing = _one.RunAsync("commit");
+        await held.Sent;
+
+        await AssertIsClosedAsync("bids");
+        held.Release();
+        await committing;
+    }
+
+    [Fact]
+    public async Task Copy_OfAClosedTableUnderAnInterimName_IsClosed()
+    {
+        await _one.RunAsync("create table notes as select 1 n", "revoke all on notes from public");
+
+        await _one.RunAsync(
+            "begin", "alter table notes rename to aside", "create table copied as from aside", "alter table aside rename to notes", "commit");
+
+        await AssertIsClosedAsync("copied");
+    }
+
+    [Fact]
+    public async Task Rollback_OfAnAlterThatRewritesFiles_DeletesTheCopies()
+    {
+        await _one.RunAsync("create table guests as select 1 n");
+        var before = Files();
+
+        await _one.RunAsync("begin", "alter table guests add column room int default 4");
+        Assert.NotEqual(before, Files());
+        await _one.RunAsync("rollback");
+
+        Assert.Equal(before, Files());
+
+        List<string> Files() => [.. _cluster.Storage.Objects.Paths(DatasetFolders.Container).Where(DatasetFolders.IsTableFile)];
+    }
+
+    [Fact]
+    public async Task Swap_OfACompactedTable_KeepsWhichFileEachRowCameFrom()
+    {
+        await UploadAsync("incoming", "mon", 1);
+        await UploadAsync("incoming", "tue", 2);
+        await _one.RunAsync("optimize incoming", "create table days as select 0 n");
+        await _one.RunAsync("begin", "drop table days", "alter table incoming rename to days", "commit");
+
+        await UploadAsync("days", "mon", 5);
+
+        Assert.Equal("2 5", await _one.RunAsync("from days"));
+    }
+
+    private async Task UploadAsync(string table, string file, int value)
+    {
+        Assert.IsType<Reply.Done>(await _one.SendAsync(HttpMethod.Put, $"datasets/{table}/files/{file}.csv", $"n\n{value}\n"));
+        Assert.IsType<Reply.Done>(await _one.SendAsync(HttpMethod.Post, $"datasets/{table}/complete"));
+    }
+
+    private async Task AssertIsClosedAsync(string table)
+    {
+        _cluster.ExpireCaches();
+        var denied = Assert.IsType<Reply.Failed>(await shared.Analyst.TryAsync($"from {table}"));
+        Assert.Contains("SELECT", denied.Message, StringComparison.Ordinal);
+    }
+}
