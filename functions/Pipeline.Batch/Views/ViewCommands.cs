@@ -80,7 +80,8 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
     {
         if (await ViewFiles.HasAsync(datasets.Store, name, view, ct))
         {
-            if (await datasets.Names.ResolveAsync(newName, ct) is null) await datasets.Access.BeforeRenameAsync(name, newName, ct);
+            if (await datasets.Names.ResolveAsync(newName, ct) is null)
+                ReadWarnings.Add(await datasets.Access.BeforeRenameAsync(name, newName, ct));
             if (await datasets.Log.FindAsync(newName, ct) is not null
                 || !await ViewFiles.TryWriteAsync(datasets.Store, newName, view, replaces: false, ct))
                 throw TableRename.Taken(newName);

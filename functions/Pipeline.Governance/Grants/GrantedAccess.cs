@@ -170,8 +170,9 @@ internal sealed class GrantedAccess(
         if (node is { IsPlainView: false, Sources.Count: > 0 }) await documents.Tombstones.AddAsync(subject, node.Sources, [], ct);
     }
 
-    public override async Task BeforeRenameAsync(string dataset, string newName, CancellationToken ct)
+    public override async Task<IReadOnlyList<string>> BeforeRenameAsync(string dataset, string newName, CancellationToken ct)
     {
+        IReadOnlyList<string> warnings = [];
         await documents.Tombstones.AddAsync(DataUse.Dataset(dataset), [], [DataUse.Dataset(newName)], ct);
         await grants.ChangeAsync(async rules =>
         {
@@ -182,8 +183,31 @@ internal sealed class GrantedAccess(
             if (check.IsClosed(node) && (await check.Graph.SchemaOfAsync(newName)).Subject != node.Schema?.Subject)
                 moved = moved with { Owner = check.OwnerOf(node), IsClosed = true };
             var isSuperseded = !moved.IsClosed && rules.On(DataUse.Dataset(newName)).IsClosed;
-            return moved == AccessList.Open || isSuperseded ? rules : rules.With(DataUse.Dataset(newName), moved);
+            if (moved == AccessList.Open || isSuperseded) return rules;
+            warnings = LostGrants(newName, rules, moved);
+            return rules.With(DataUse.Dataset(newName), moved);
         }, ct);
+        return warnings;
+    }
+
+    public override async Task<IReadOnlyList<string>?> GranteesOfAsync(string dataset, CancellationToken ct)
+    {
+        var check = CheckFor(s_app, await grants.ReadAsync(ct), ct);
+        var isClosed = check.Rules.HasGrants && check.IsClosed(await check.Graph.GetAsync(DataUse.Dataset(dataset)));
+        return isClosed ? [.. check.Rules.On(DataUse.Dataset(dataset)).Grants.Select(grant => grant.Grantee).Distinct()] : null;
+    }
+
+    public override async Task<IReadOnlyList<string>> BeforeUndropAsync(string dataset, IReadOnlyList<string> grantees, CancellationToken ct)
+    {
+        IReadOnlyList<string> warnings = [];
+        await grants.ChangeAsync(rules =>
+        {
+            var now = rules.On(DataUse.Dataset(dataset));
+            var kept = now with { Grants = [.. now.Grants.Where(grant => grantees.Any(grant.IsTo))] };
+            warnings = LostGrants(dataset, rules, kept);
+            return Task.FromResult(warnings.Count == 0 ? rules : rules.With(DataUse.Dataset(dataset), kept));
+        }, ct);
+        return warnings;
     }
 
     public override void AfterChange(string container, string path) => documents.Shared.Evict(container, path);
@@ -233,6 +257,15 @@ internal sealed class GrantedAccess(
     /// <summary>What the current user may do, by the rules as they are now.</summary>
     public async Task<AccessCheck> CheckOfUserAsync(CancellationToken ct) =>
         CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, await grants.ReadAsync(ct), ct);
+
+    private static IReadOnlyList<string> LostGrants(string dataset, AccessRules before, AccessList after)
+    {
+        var lost = before.On(DataUse.Dataset(dataset)).Grants.Select(grant => grant.Grantee)
+            .Where(grantee => !after.Grants.Any(grant => grant.IsTo(grantee))).Distinct().ToList();
+        return lost.Count == 0 ? []
+            : [$"The grants on '{dataset}' to {string.Join(", ", lost)} have ended, as they were not for this table. "
+                + "Repeat those that should apply."];
+    }
 
     private static string? DenialOfOthers(AccessCheck check, string what, string? owner)
     {

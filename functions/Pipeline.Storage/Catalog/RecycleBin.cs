@@ -12,7 +12,11 @@ namespace Pipeline.Storage;
 /// <param name="IsView">Whether it is a plain view.</param>
 /// <param name="Owner">Its owner then; null for none.</param>
 /// <param name="DroppedBy">The user who dropped it; null for the app.</param>
-internal sealed record DroppedEntry(string Dataset, DateTimeOffset At, bool IsView, string? Owner, string? DroppedBy);
+internal sealed record DroppedEntry(string Dataset, DateTimeOffset At, bool IsView, string? Owner, string? DroppedBy)
+{
+    /// <summary>Who had grants on it; null if it was open, or dropped before version 1.5.</summary>
+    public IReadOnlyList<string>? Grantees { get; init; }
+}
 
 /// <summary>
 /// Retains dropped tables and views for UNDROP. Each is a dataset that no list shows, such as <c>pg_dropped_0123456789ab.orders</c>. So
@@ -94,6 +98,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     public async Task RestoreAsync(string dropped, string name, CancellationToken ct)
     {
         var relation = await datasets.Relations.FindAsync(dropped, ct);
+        if (await ReadEntryAsync(dropped, ct) is { Grantees: { } grantees } && await datasets.Log.FindAsync(name, ct) is null)
+            ReadWarnings.Add(await datasets.Access.BeforeUndropAsync(name, grantees, ct));
         if (relation is { Table: not null } or StoredDefinition) await CopyAsync(relation, name, "UNDROP", ct);
         else if (await datasets.Relations.FindAsync(name, ct) is var now and not StoredDefinition && !TableCopy.IsOf(now.Table, dropped))
             throw new DatasetNotFoundException($"'{name}' has just been purged.");
@@ -152,7 +158,10 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     {
         var dataset = NameOf(name, version);
         var owner = await datasets.Access.OwnerOfAsync(DataUse.Dataset(name), creator, ct);
-        var entry = new DroppedEntry(dataset, time.GetUtcNow(), isView, owner, (await AccessContext.FindUserAsync(ct))?.Name);
+        var entry = new DroppedEntry(dataset, time.GetUtcNow(), isView, owner, (await AccessContext.FindUserAsync(ct))?.Name)
+        {
+            Grantees = await datasets.Access.GranteesOfAsync(name, ct),
+        };
         RunAsApp(name, dataset);
         using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(entry, JsonSerializerOptions.Web));
         await _store.WriteAsync(Container, EntryOf(dataset), json, WriteCondition.None, ct);

@@ -121,8 +121,17 @@ internal class DataAccess
     /// <summary>Comes before a table or a model is deleted, so that what was derived from it stays as closed as its sources.</summary>
     public virtual Task BeforeDeleteAsync(string subject, CancellationToken ct) => Task.CompletedTask;
 
-    /// <summary>Comes before a table or a view gets a new name, so that its grants follow it.</summary>
-    public virtual Task BeforeRenameAsync(string dataset, string newName, CancellationToken ct) => Task.CompletedTask;
+    /// <summary>Comes before a table or a view gets a new name, so that its grants follow it. Returns warnings.</summary>
+    public virtual Task<IReadOnlyList<string>> BeforeRenameAsync(string dataset, string newName, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
+
+    /// <summary>The users and groups that have grants on a name; null if it is open to all.</summary>
+    public virtual Task<IReadOnlyList<string>?> GranteesOfAsync(string dataset, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyList<string>?>(null);
+
+    /// <summary>Comes before a closed table gets its name back, and revokes the grants of all but its grantees. Returns warnings.</summary>
+    public virtual Task<IReadOnlyList<string>> BeforeUndropAsync(string dataset, IReadOnlyList<string> grantees, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
 
     /// <summary>Comes after an object was written or deleted, so that nothing stays cached that was read from it.</summary>
     public virtual void AfterChange(string container, string path)

@@ -81,7 +81,7 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         {
             var wasTaken = !table.IsReserved || table.View is not null;
             var keepsGrants = wasTaken && await catalog.Access.IsClosedAsync(DataUse.Dataset(table.Name), ct);
-            if (!keepsGrants) await catalog.Access.BeforeRenameAsync(origin!.Name, table.Name, ct);
+            if (!keepsGrants) warnings.AddRange(await catalog.Access.BeforeRenameAsync(origin!.Name, table.Name, ct));
             else if (origin!.IsCommitted) warnings.Add($"'{table.Name}' keeps its grants, which now apply to what was '{origin.Name}'.");
         }
 

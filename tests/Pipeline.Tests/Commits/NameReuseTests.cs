@@ -55,6 +55,35 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
     }
 
     [Fact]
+    public async Task Undrop_OfAClosedTable_EndsTheGrantsThatAnotherTableOfItsNameHasGot()
+    {
+        await _sql.RunAsync("create table plans as select 1 n", "revoke all on plans from public", "drop table plans");
+        await _sql.RunAsync("create table plans as select 2 n", "grant select on plans to analyst", "alter table plans rename to drafts");
+
+        var job = await _cluster.WaitForJobAsync(await _cluster.AnyHost().SendAsync(HttpMethod.Post, "query", "undrop table plans"));
+
+        _cluster.ExpireCaches();
+        Assert.Contains(job.Output!.Warnings!, warning => warning.Contains("to user:analyst have ended", StringComparison.Ordinal));
+        Assert.IsType<Reply.Failed>(await shared.Analyst.TryAsync("from plans"));
+        Assert.Equal("2", await shared.Analyst.RunAsync("from drafts"));
+    }
+
+    [Fact]
+    public async Task Insert_ThatIsRepeatedAfterItsTableWasRenamed_LeavesTheNextTableOfTheNameAlone()
+    {
+        await _sql.RunAsync("create table today as select 1 n");
+        using var held = _cluster.Storage.Hold(request => request is { IsChange: true, Path: "datasets/today/_SUCCESS" });
+        var inserting = new ClusterSession(_cluster).TryAsync("insert into today values (2)");
+        var afterCommit = await held.Sent;
+        await _sql.RunAsync("alter table today rename to yesterday", "create table today as select 3 n");
+
+        await _cluster.RestartAsync(afterCommit);
+        await _cluster.SkipWaitsAsync(inserting);
+
+        Assert.Equal(("1 2", "3"), (await _sql.RunAsync("from yesterday"), await _sql.RunAsync("from today")));
+    }
+
+    [Fact]
     public async Task DeltaTable_CopiedOverAVacantLog_IsReported_AndOpensAfterTheRemedy()
     {
         await _sql.RunAsync("create table saved as select 1 n", "create table lost as select 2 n", "drop table lost");
