@@ -25,6 +25,7 @@ const parts = {
   postgres: { classes: [/\.(Gateway|Postgres|PostgresDialect)\./], needs: 'clients jdbc tools postgres' },
   sql: { classes: [/\.(Sql|Batch)\./], needs: 'postgres' },
   compute: { classes: [/\.(Training|Simulation|Grid|Commands|Python)\./], needs: 'python programs science' },
+  commits: { classes: [/\.(Commits|InProcess)\./], needs: '' },
   storage: { classes: [/\.(Storage|Interop|Governance)\./], needs: 'python' },
   rest: { classes: [/./], needs: 'shells prometheus' },
 };

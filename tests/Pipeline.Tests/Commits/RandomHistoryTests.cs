@@ -54,6 +54,13 @@ public sealed class RandomHistoryTests
             await history.CheckAsync();
             // Whatever has happened, no name may be stuck.
             await history.RunAloneAsync(Draw(history, random));
+            if (random.Next(RoundsPerReset * 2) == 0) await history.EraseAsync();
+            if (random.Next(RoundsPerReset) == 0)
+            {
+                var days = random.Next(1, 10);
+                history.Note($"{days} days pass");
+                await cluster.PassDaysAsync(days);
+            }
         }
     }
 

@@ -10,6 +10,9 @@ internal sealed record StorageRequest(int Host, string Method, string Path)
     /// <summary>The content that it has sent or received.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>The job whose task has sent it; null for others.</summary>
+    public string? Job { get; } = DataFlow.Current?.JobId;
+
     public bool IsChange => Method is "PUT" or "DELETE";
 
     public bool IsOfDatasets => Path.StartsWith($"{DatasetFolders.Container}/", StringComparison.Ordinal);

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.DurableTask.Client;
 using Pipeline.Jobs;
 using Pipeline.Tests.Storage;
+using Pipeline.Timers;
 
 namespace Pipeline.Tests.InProcess;
 
@@ -117,6 +118,14 @@ internal sealed class TestCluster : IAsyncDisposable
         foreach (var job in await Hub.Client.GetAllInstancesAsync(running).ToListAsync())
             await SkipWaitsAsync(Hub.Client.WaitForInstanceCompletionAsync(job.InstanceId));
         Clock.Advance(s_longestLease);
+    }
+
+    /// <summary>Moves the clock, and runs the maintenance that is due then.</summary>
+    public async Task PassDaysAsync(int days)
+    {
+        Clock.Advance(TimeSpan.FromDays(days));
+        foreach (var duty in MaintenanceDuty.All) await duty.RunAsync(AnyHost().Services, Hub.Client, default);
+        await SettleAsync();
     }
 
     public async ValueTask DisposeAsync()

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Pipeline.Sql;
+using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
 
 namespace Pipeline.Tests.Commits;
@@ -13,9 +15,13 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     /// <summary>The user who gets grants.</summary>
     public const string Auditor = "auditor";
 
+    // The start of the id that is erased. It is so long that no other id is derived from it.
+    private const string Person = "somebody@example.org/";
+
     private readonly ConcurrentQueue<string> _trace = new();
     private readonly ConcurrentQueue<ObservedTransaction> _unchecked = new();
     private List<ModelState> _possible = [];
+    private string _person = "";
     private long _events;
 
     public Steps Steps { get; } = new(cluster.Lake);
@@ -40,7 +46,8 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
         _possible = [ModelState.Empty];
         await RunAloneAsync(new Workload(
             Steps.Create(Names.A), Steps.Neutral($"revoke all on {Names.A} from public"), Steps.Insert(Names.A, Steps.Secret, n: 0),
-            Steps.Insert(Names.A), Steps.Replace(Names.B)));
+            Steps.Insert(Names.A, Person), Steps.Replace(Names.B)));
+        _person = _possible[0].RowsOf(Names.A)!.Keys.Single(id => id.StartsWith(Person, StringComparison.Ordinal));
         cluster.ExpireCaches();
     }
 
@@ -87,6 +94,21 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
         }
 
         cluster.Storage.TakeRequests();
+    }
+
+    /// <summary>Erases a person whom the first table had. Afterwards no table, dropped table or log may have them.</summary>
+    public async Task EraseAsync()
+    {
+        var reply = await new ClusterSession(cluster).SendAsync(HttpMethod.Post, "subjects/forget", $$"""{ "match": ["id={{_person}}"] }""");
+        Note($"erase {_person}: {reply}");
+        Require(reply is Reply.Done, "The erasure has failed.");
+        _possible = _possible.ConvertAll(state => state.WithoutRow(_person));
+        await CheckAsync();
+        foreach (var path in cluster.Storage.Objects.Paths(DatasetFolders.Container).Where(DeltaPath.IsInLogFolder))
+        {
+            var content = await cluster.Storage.Objects.ReadAllAsync(DatasetFolders.Container, path, default);
+            Require(content.AsSpan().IndexOf(Encoding.UTF8.GetBytes($"{_person}\\\"")) < 0, $"'{path}' has the erased person.");
+        }
     }
 
     private async Task<bool> RunTransactionAsync(ClusterSession session, Step[] steps, string end)

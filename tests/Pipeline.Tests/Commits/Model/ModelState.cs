@@ -48,6 +48,13 @@ internal sealed record ModelState(
 
     public ModelState Without(string name) => this with { Names = Names.Remove(name) };
 
+    public ModelState WithoutRow(string id) => Names.Aggregate(Empty, (state, one) => state.With(one.Key, one.Value switch
+    {
+        ModelTable table => table with { Rows = table.Rows.Remove(id) },
+        ModelSnapshot view => view with { Rows = view.Rows.Remove(id) },
+        var other => other,
+    }));
+
     /// <summary>Null if the name is taken.</summary>
     public ModelState? Create(string name, ModelRelation relation) => this[name] is null ? With(name, relation) : null;
 
