@@ -50,7 +50,7 @@ try {
 
 if ($status -notin 0, 2) {
     if ($client) { azd env set PIPELINE_ENTRA_UNFINISHED $client }
-    Write-Output "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See infra/README.md#sign-in."
+    Write-Output "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See functions/docs/operate/azure.md#sign-in."
     exit 0
 }
 

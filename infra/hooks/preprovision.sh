@@ -33,7 +33,7 @@ status=0
 client=$(sh "$(dirname "$0")/register.sh" "$name" "${PIPELINE_ENTRA_UNFINISHED:-}") || status=$?
 if [ "$status" -ne 0 ] && [ "$status" -ne 2 ]; then
   [ -z "$client" ] || azd env set PIPELINE_ENTRA_UNFINISHED "$client"
-  echo "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See infra/README.md#sign-in."
+  echo "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See functions/docs/operate/azure.md#sign-in."
   exit 0
 fi
 

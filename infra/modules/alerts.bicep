@@ -1,5 +1,5 @@
 // The postprovision hook deploys this, so that a failure here does not stop the deployment of the app.
-metadata description = 'Alert rules. Each has a section in infra/RUNBOOKS.md.'
+metadata description = 'Alert rules. Each has a section in functions/docs/operate/runbooks.md.'
 
 @description('Name of the azd environment.')
 param environmentName string
@@ -106,7 +106,7 @@ resource metricRules 'Microsoft.Insights/scheduledQueryRules@2023-12-01' = [
     kind: 'LogAlert'
     properties: {
       displayName: rule.displayName
-      description: 'Runbook: infra/RUNBOOKS.md, section ${rule.name}.'
+      description: 'Runbook: functions/docs/operate/runbooks.md#${rule.name}.'
       severity: rule.severity
       enabled: true
       autoMitigate: true
@@ -152,7 +152,7 @@ resource silent 'Microsoft.Insights/scheduledQueryRules@2023-12-01' = {
   kind: 'LogAlert'
   properties: {
     displayName: 'The app has stopped reporting metrics'
-    description: 'Runbook: infra/RUNBOOKS.md, section silent-app.'
+    description: 'Runbook: functions/docs/operate/runbooks.md#silent-app.'
     severity: 1
     enabled: true
     autoMitigate: true
@@ -185,7 +185,7 @@ resource undelivered 'Microsoft.Insights/metricAlerts@2018-03-01' = {
   location: 'global'
   tags: tags
   properties: {
-    description: 'Event Grid could not deliver upload notifications. Runbook: infra/RUNBOOKS.md, section undelivered-uploads.'
+    description: 'Event Grid could not deliver upload notifications. Runbook: functions/docs/operate/runbooks.md#undelivered-uploads.'
     severity: 2
     enabled: true
     autoMitigate: true
@@ -219,7 +219,7 @@ resource throttled 'Microsoft.Insights/metricAlerts@2018-03-01' = if (!empty(eve
   location: 'global'
   tags: tags
   properties: {
-    description: 'The Event Hubs namespace is throttling requests. Runbook: infra/RUNBOOKS.md, section throttled-hubs.'
+    description: 'The Event Hubs namespace is throttling requests. Runbook: functions/docs/operate/runbooks.md#throttled-hubs.'
     severity: 2
     enabled: true
     autoMitigate: true

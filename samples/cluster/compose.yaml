@@ -1,4 +1,4 @@
-# Three members on Azurite. Build the image first: see functions/Pipeline.Embedded.Cluster/README.md.
+# Three members on Azurite. Build the image first: see functions/docs/operate/cluster.md.
 name: pipeline-cluster
 
 x-member: &member

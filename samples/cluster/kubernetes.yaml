@@ -1,4 +1,4 @@
-# Three members. Push the image and create the secret first: see functions/Pipeline.Embedded.Cluster/README.md.
+# Three members. Push the image and create the secret first: see functions/docs/operate/cluster.md.
 apiVersion: v1
 kind: Service
 metadata:

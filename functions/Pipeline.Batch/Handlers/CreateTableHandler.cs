@@ -10,8 +10,8 @@ internal sealed class CreateTableHandler(CreateStatement create) : RelationHandl
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "Creates an empty table, with constraints and defaults.", Pages.Tables),
-        new("CREATE OR REPLACE TABLE t AS FROM s", "Creates or replaces a table with the rows of a query.", Pages.Statements),
+        new("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "Creates an empty table, with constraints and defaults.", Pages.CreateTable),
+        new("CREATE OR REPLACE TABLE t AS FROM s", "Creates or replaces a table with the rows of a query.", Pages.CreateTable),
     ];
 
     public override bool LocksTarget => _create.OrReplace;

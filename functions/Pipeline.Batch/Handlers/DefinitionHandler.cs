@@ -9,19 +9,19 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
 {
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("CREATE VIEW v AS FROM t", "Stores a query under a name.", Pages.Views),
-        new("ALTER VIEW v RENAME TO w", "Renames a view.", Pages.Views),
-        new("DROP VIEW v", "Drops a view.", Pages.Views),
-        new("ALTER TABLE t ADD COLUMN n INT", "Adds, drops, renames or widens a column, or changes a constraint.", Pages.Tables),
-        new("ALTER TABLE t RENAME TO u", "Renames a table, or moves it to another schema.", Pages.Tables),
+        new("CREATE VIEW v AS FROM t", "Stores a query under a name.", Pages.CreateView),
+        new("ALTER VIEW v RENAME TO w", "Renames a view.", Pages.Rename),
+        new("DROP VIEW v", "Drops a view.", Pages.Drop),
+        new("ALTER TABLE t ADD COLUMN n INT", "Adds, drops, renames or widens a column, or changes a constraint.", Pages.AlterColumns),
+        new("ALTER TABLE t RENAME TO u", "Renames a table, or moves it to another schema.", Pages.Rename),
         new("ALTER MATERIALIZED VIEW v SET SCHEDULE '0 6 * * *'", "Sets a schedule or a freshness target.", Pages.Schedules),
-        new("COMMENT ON TABLE t IS 'Orders'", "Describes a table, a view or a column.", Pages.Tables),
-        new("TRUNCATE t", "Deletes all rows.", Pages.Statements),
-        new("OPTIMIZE t", "Merges small files, and sorts a clustered table.", Pages.Statements),
-        new("DROP TABLE t", "Drops a table, which UNDROP can bring back.", Pages.Tables),
-        new("DROP TABLE t PURGE", "Deletes a table with its history at once.", Pages.Tables),
-        new("DROP MATERIALIZED VIEW v", "Drops a materialized view.", Pages.Views),
-        new("DROP SOURCE clicks", "Drops a source. DROP SINK drops a sink.", Pages.Streams) { NeedsOperator = true },
+        new("COMMENT ON TABLE t IS 'Orders'", "Describes a table, a view or a column.", Pages.Comment),
+        new("TRUNCATE t", "Deletes all rows.", Pages.Delete),
+        new("OPTIMIZE t", "Merges small files, and sorts a clustered table.", Pages.Optimize),
+        new("DROP TABLE t", "Drops a table, which UNDROP can bring back.", Pages.Drop),
+        new("DROP TABLE t PURGE", "Deletes a table with its history at once.", Pages.Purge),
+        new("DROP MATERIALIZED VIEW v", "Drops a materialized view.", Pages.Drop),
+        new("DROP SOURCE clicks", "Drops a source. DROP SINK drops a sink.", Pages.Source) { NeedsOperator = true },
     ];
 
     protected CatalogStatement Statement { get; } = statement;

@@ -10,7 +10,7 @@ internal sealed class FlushHandler(FlushStatement flush) : WriteHandler(flush)
     private readonly FlushStatement _flush = flush;
 
     public static IReadOnlyList<StatementForm> Forms =>
-        [new("FLUSH", "Waits until live views and sinks have the events that were sent so far.", Pages.Streams)];
+        [new("FLUSH", "Waits until live views and sinks have the events that were sent so far.", Pages.Flush)];
 
     public override string CommandOf(BatchSpec spec) => _flush.Operation;
 

@@ -10,8 +10,8 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("INSERT INTO t VALUES (1, 'a')", "Adds the rows of a list or a query.", Pages.Statements),
-        new("COPY INTO t FROM 'lake:inbox'", "Loads the files of a folder that it has not loaded before.", Pages.Connections),
+        new("INSERT INTO t VALUES (1, 'a')", "Adds the rows of a list or a query.", Pages.Insert),
+        new("COPY INTO t FROM 'lake:inbox'", "Loads the files of a folder that it has not loaded before.", Pages.CopyInto),
     ];
 
     protected override string Alias => _insert.Alias;

@@ -13,9 +13,9 @@ internal sealed class MaterializedViewHandler(ViewStatement view) : RelationHand
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("CREATE MATERIALIZED VIEW v AS FROM t", "Stores a query with its rows.", Pages.Views),
-        new("REFRESH MATERIALIZED VIEW v", "Updates those rows, incrementally where it can.", Pages.Views),
-        new("CREATE MATERIALIZED VIEW v AS FROM clicks", "Over a source, starts a stream that keeps the rows current.", Pages.Streams)
+        new("CREATE MATERIALIZED VIEW v AS FROM t", "Stores a query with its rows.", Pages.MaterializedView),
+        new("REFRESH MATERIALIZED VIEW v", "Updates those rows, incrementally where it can.", Pages.Refresh),
+        new("CREATE MATERIALIZED VIEW v AS FROM clicks", "Over a source, starts a stream that keeps the rows current.", Pages.LiveView)
         {
             NeedsOperator = true,
         },

@@ -10,9 +10,9 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("UPDATE t SET n = n + 1 WHERE id = 1", "Changes rows.", Pages.Statements),
-        new("DELETE FROM t WHERE id = 1", "Deletes rows.", Pages.Statements),
-        new("MERGE INTO t USING s USING (id) WHEN MATCHED THEN UPDATE", "Inserts, updates and deletes rows by a source.", Pages.Statements),
+        new("UPDATE t SET n = n + 1 WHERE id = 1", "Changes rows.", Pages.Update),
+        new("DELETE FROM t WHERE id = 1", "Deletes rows.", Pages.Delete),
+        new("MERGE INTO t USING s USING (id) WHEN MATCHED THEN UPDATE", "Inserts, updates and deletes rows by a source.", Pages.Merge),
     ];
 
     protected override string Alias => _merge.Alias;

@@ -10,8 +10,8 @@ internal sealed class NoticeHandler(NoticeStatement notice) : WriteHandler(notic
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("CREATE INDEX ON t (n)", "Has no effect, and warns of that. So do DROP INDEX and ANALYZE.", Pages.Tables),
-        new("CREATE SEQUENCE s", "Has no effect either: an identity column counts by itself.", Pages.Tables),
+        new("CREATE INDEX ON t (n)", "Has no effect, and warns of that. So do DROP INDEX and ANALYZE.", Pages.Indexes),
+        new("CREATE SEQUENCE s", "Has no effect either: an identity column counts by itself.", Pages.Identity),
     ];
 
     public override TransactionMode TransactionMode => TransactionMode.Reads;

@@ -5,8 +5,8 @@ internal class QueryHandler : StatementHandler
 {
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("SELECT * FROM t", "Returns rows, in DuckDB's dialect.", Pages.Batch),
-        new("DESCRIBE t", "Lists the columns of a table, a view or a query.", Pages.Batch),
+        new("SELECT * FROM t", "Returns rows, in DuckDB's dialect.", Pages.Select),
+        new("DESCRIBE t", "Lists the columns of a table, a view or a query.", Pages.Show),
     ];
 
     public static QueryHandler Instance { get; } = new();

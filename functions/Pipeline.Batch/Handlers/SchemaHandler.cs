@@ -11,11 +11,11 @@ internal sealed class SchemaHandler(SchemaStatement statement) : WriteHandler(st
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("CREATE SCHEMA sales", "Creates a schema.", Pages.Tables),
-        new("COMMENT ON SCHEMA sales IS 'Orders'", "Describes a schema.", Pages.Tables),
-        new("DROP SCHEMA sales", "Drops an empty schema.", Pages.Tables),
-        new("DROP SCHEMA sales CASCADE", "Drops a schema with its tables and views.", Pages.Tables),
-        new("DISCARD TEMP", "Drops the temporary tables of a session.", Pages.Tables),
+        new("CREATE SCHEMA sales", "Creates a schema.", Pages.Schema),
+        new("COMMENT ON SCHEMA sales IS 'Orders'", "Describes a schema.", Pages.Comment),
+        new("DROP SCHEMA sales", "Drops an empty schema.", Pages.Schema),
+        new("DROP SCHEMA sales CASCADE", "Drops a schema with its tables and views.", Pages.Schema),
+        new("DISCARD TEMP", "Drops the temporary tables of a session.", Pages.TemporaryTables),
     ];
 
     public override string CommandOf(BatchSpec spec) => $"{_statement.Operation} {_statement.Schema}";

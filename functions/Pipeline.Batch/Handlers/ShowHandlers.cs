@@ -7,7 +7,7 @@ namespace Pipeline.Batch;
 internal sealed class ShowCreateHandler(ShowCreate show) : QueryHandler
 {
     public static new IReadOnlyList<StatementForm> Forms =>
-        [new("SHOW CREATE TABLE t", "Returns the statements that create a table, a view, a source or a sink again.", Pages.Tables)];
+        [new("SHOW CREATE TABLE t", "Returns the statements that create a table, a view, a source or a sink again.", Pages.Show)];
 
     public override string? OutlineOf(BatchSpec spec) => null;
 

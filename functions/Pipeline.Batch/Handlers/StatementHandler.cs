@@ -88,7 +88,7 @@ internal abstract class StatementHandler
 /// <summary>A row in the index of statements.</summary>
 /// <param name="Example">A statement of this form.</param>
 /// <param name="Summary">What it does, as a sentence.</param>
-/// <param name="Page">The page that explains it, below the folder <c>functions</c>.</param>
+/// <param name="Page">The section that explains it: one of <see cref="Pages"/>.</param>
 internal sealed record StatementForm(string Example, string Summary, string Page)
 {
     /// <summary>Whether it needs an operator because of what its names stand for, which its text does not show.</summary>

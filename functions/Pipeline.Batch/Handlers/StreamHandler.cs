@@ -9,8 +9,8 @@ internal sealed class StreamHandler(CatalogStatement create) : DefinitionHandler
 {
     public static new IReadOnlyList<StatementForm> Forms =>
     [
-        new("CREATE SOURCE clicks (page VARCHAR) WITH (hub = 'events')", "Names the events of a hub or a topic.", Pages.Streams),
-        new("CREATE SINK copy FROM v WITH (hub = 'copies')", "Sends the rows of a stream elsewhere.", Pages.Streams),
+        new("CREATE SOURCE clicks (page VARCHAR) WITH (hub = 'events')", "Names the events of a hub or a topic.", Pages.Source),
+        new("CREATE SINK copy FROM v WITH (hub = 'copies')", "Sends the rows of a stream elsewhere.", Pages.Sink),
     ];
 
     public override string WhyOperator(BatchSpec spec) => StreamLowering.NeedsOperator;

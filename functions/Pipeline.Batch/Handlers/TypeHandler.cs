@@ -12,8 +12,8 @@ internal sealed class TypeHandler(TypeStatement statement) : WriteHandler(statem
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("CREATE POSTGRES TYPE public.year AS 'int'", "Stands for CREATE DOMAIN and CREATE TYPE on the PostgreSQL port.", Pages.Dialect),
-        new("DROP POSTGRES TYPE public.year", "Stands for DROP DOMAIN and DROP TYPE there.", Pages.Dialect),
+        new("CREATE POSTGRES TYPE public.year AS 'int'", "Stands for CREATE DOMAIN and CREATE TYPE on the PostgreSQL port.", Pages.Types),
+        new("DROP POSTGRES TYPE public.year", "Stands for DROP DOMAIN and DROP TYPE there.", Pages.Types),
     ];
 
     public override string CommandOf(BatchSpec spec) => _statement.Operation;

@@ -16,8 +16,8 @@ internal sealed class UndropHandler(CatalogStatement statement) : RelationHandle
 
     public static IReadOnlyList<StatementForm> Forms =>
     [
-        new("UNDROP TABLE t", "Brings back a table or a materialized view with its history.", Pages.Tables),
-        new("UNDROP VIEW v", "Brings back a view.", Pages.Tables),
+        new("UNDROP TABLE t", "Brings back a table or a materialized view with its history.", Pages.Undrop),
+        new("UNDROP VIEW v", "Brings back a view.", Pages.Undrop),
     ];
 
     private bool IsOfView => _statement.Action == CatalogAction.UndropView;

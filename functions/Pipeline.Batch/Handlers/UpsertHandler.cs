@@ -9,7 +9,7 @@ internal sealed class UpsertHandler(InsertStatement insert, ConflictClause confl
     private readonly InsertStatement _insert = insert;
 
     public static IReadOnlyList<StatementForm> Forms =>
-        [new("INSERT INTO t VALUES (1, 'a') ON CONFLICT DO NOTHING", "Skips or updates the rows whose key exists.", Pages.Statements)];
+        [new("INSERT INTO t VALUES (1, 'a') ON CONFLICT DO NOTHING", "Skips or updates the rows whose key exists.", Pages.Insert)];
 
     public override bool LocksTarget => true;
 

@@ -21,27 +21,15 @@ internal sealed class CommandLine
     private CommandLine(CliEnvironment environment)
     {
         _environment = environment;
-        Verb[] verbs =
-        [
-            new ServeCommand(_globals), new RunCommand(), new QueryCommand(), new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(),
-            new GatewayCommand(), new ExecCommand(), new LogsCommand(), new QueriesCommand(), new GrantsCommand(), new GroupsCommand(),
-            new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(),
-            new BackfillCommand(), new SubscriptionsCommand(), new LineageCommand(),
-            new TrainCommand(), new PredictCommand(), new EvaluateCommand(), new ModelsCommand(),
-            new DatasetsCommand(), new UploadCommand(), new PreviewCommand(), new GenerateCommand(),
-            new StreamCommand(), new SendCommand(), new HubsCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(),
-            new AuditCommand(),
-            new SubjectCommand(), new PseudonymCommand(), new ReleaseCommand(), new ClusterCommand(), new DoctorCommand(),
-            new BackupCommand(), new RestoreCommand(),
-            new CompletionCommand(),
-        ];
+        var groups = CreateGroups();
+        var verbs = groups.SelectMany(group => group.Commands).ToList();
         foreach (var verb in verbs)
             _root.Subcommands.Add(verb);
         foreach (var verb in verbs.Concat(verbs.SelectMany(v => v.Subcommands.OfType<Verb>())))
             verb.SetAction(parsed => ExecuteAsync(verb, parsed));
         _globals.AddTo(_root);
         var help = _root.Options.OfType<HelpOption>().Single();
-        help.Action = new HelpText((HelpAction)help.Action!);
+        help.Action = new HelpText((HelpAction)help.Action!, groups, environment);
         _root.Directives.OfType<SuggestDirective>().Single().Action = new SuggestAction(new Candidates(environment, _globals));
     }
 
@@ -62,6 +50,33 @@ internal sealed class CommandLine
         var parsed = new CommandLine(CliEnvironment.OfProcess(CancellationToken.None))._root.Parse(args);
         return parsed.Action is ParseErrorAction ? UsageFaults.Of(parsed) : null;
     }
+
+    // In the order of --help.
+    private CommandGroup[] CreateGroups() =>
+    [
+        new("First steps", [new QueryCommand(), new UploadCommand(), new ServeCommand(_globals), new NewCommand(), new RunCommand()]),
+        new("Work with data",
+            [new DatasetsCommand(), new PreviewCommand(), new GenerateCommand(), new LineageCommand(), new GatewayCommand()]),
+        new("Run and inspect jobs",
+        [
+            new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(), new ResultCommand(), new LogsCommand(),
+            new CancelCommand(), new RestartCommand(),
+        ]),
+        new("Run jobs regularly", [new SchedulesCommand(), new SubscriptionsCommand(), new BackfillCommand()]),
+        new("Process events", [new StreamCommand(), new SendCommand(), new HubsCommand()]),
+        new("Train and use models", [new TrainCommand(), new PredictCommand(), new EvaluateCommand(), new ModelsCommand()]),
+        new("Run programs", [new ExecCommand(), new VolunteerCommand()]),
+        new("Control access and protect data",
+        [
+            new UsersCommand(), new GroupsCommand(), new GrantsCommand(), new AuditCommand(), new SubjectCommand(), new PseudonymCommand(),
+            new ReleaseCommand(),
+        ]),
+        new("Set up and operate",
+        [
+            new DoctorCommand(), new QueriesCommand(), new ClusterCommand(), new BackupCommand(), new RestoreCommand(),
+            new CompletionCommand(),
+        ]),
+    ];
 
     private async Task<int> RunAsync(IReadOnlyList<string> args)
     {

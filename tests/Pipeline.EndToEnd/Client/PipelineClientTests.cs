@@ -26,7 +26,7 @@ public sealed class PipelineClientTests(ApiSite site) : IDisposable
         await SalesByRegion.RunAsync(_client.Address, site.App.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single(),
             File("region,amount\neu,3\nus,4.5\neu,5.25\n"));
 
-        ShownOutput.FirstOf("functions/Pipeline.Client/README.md").AssertMatches(string.Join('\n', SalesByRegion.Console.Lines));
+        ShownOutput.FirstOf("functions/docs/guides/dotnet-client.md").AssertMatches(string.Join('\n', SalesByRegion.Console.Lines));
         Assert.Contains(await _client.ListDatasetsAsync(), dataset => dataset.Name == "sales");
         Assert.Contains((await _client.ListJobsAsync("batch")).Jobs, job => job.Name == "Sales by region" && job.Status == JobStatus.Completed);
     }

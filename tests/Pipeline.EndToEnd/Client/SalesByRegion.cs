@@ -4,7 +4,7 @@ using Pipeline.Jobs;
 
 namespace Pipeline.EndToEnd.Client;
 
-/// <summary>The first example of functions/Pipeline.Client/README.md.</summary>
+/// <summary>The first example of functions/docs/guides/dotnet-client.md.</summary>
 internal static class SalesByRegion
 {
     public sealed record Region([property: JsonPropertyName("region")] string Name, decimal Total);

@@ -69,7 +69,7 @@ public sealed partial class BlocksTests(ITestOutputHelper output)
     [Fact]
     public void CommandLine_TableOfVerbs_HasEachOfThem()
     {
-        var text = Documents.Text("functions/Pipeline.Embedded/Cli/README.md");
+        var text = Documents.Text("functions/docs/guides/command-line.md");
         var table = text[..text.IndexOf("\n## ", StringComparison.Ordinal)];
         var rows = table.Split('\n').Where(line => line.StartsWith("| `", StringComparison.Ordinal)).SelectMany(line => Quoted().Matches(line[..line.IndexOf(" | ", 2, StringComparison.Ordinal)]).Select(match => match.Groups["word"].Value)).ToHashSet();
         Assert.Equal(CommandLine.Verbs.Order(StringComparer.Ordinal), rows.Order(StringComparer.Ordinal));

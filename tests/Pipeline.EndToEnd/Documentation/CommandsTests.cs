@@ -10,6 +10,7 @@ namespace Pipeline.EndToEnd.Documentation;
 
 /// <summary>Every command of every Markdown file is executed as it is written, in order, by somebody who has just cloned the repository.</summary>
 /// <remarks>Where a page shows a command's output (see <see cref="ShownOutput"/>), the command must print it.</remarks>
+[Trait("Tier", "Long")]
 public sealed class CommandsTests(ITestOutputHelper output)
 {
     // The same commands on less data, to save time.
@@ -46,38 +47,73 @@ public sealed class CommandsTests(ITestOutputHelper output)
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     // These need nothing of the other documents, and take as long as those: another newcomer reads them at the same time.
-    private static readonly string[] s_apart = ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "functions/Pipeline.Grid/", "functions/Pipeline.Streams/"];
+    private static readonly string[] s_apart =
+        ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/"];
 
     // These run native programs, which a server rejects by default, or show all that an app has. Each gets a new clone without a server.
     private static readonly string[] s_alone =
     [
-        "functions/Pipeline.Api/Access/README.md", "functions/Pipeline.Commands/FILES.md", "functions/Pipeline.Commands/README.md",
-        "functions/Pipeline.Embedded.Host/README.md", "functions/Pipeline.Embedded/OPERATIONS.md",
-        "functions/Pipeline.Governance/Subjects/README.md", "functions/docs/scheduling.md",
+        "functions/docs/guides/program-files.md", "functions/docs/guides/run-programs.md", "functions/docs/operate/backup.md",
+        "functions/docs/operate/erasure.md", "functions/docs/operate/event-hubs.md", "functions/docs/operate/scheduling.md",
+        "functions/docs/operate/single-machine.md", "functions/docs/operate/users.md",
     ];
 
     private readonly ConcurrentDictionary<string, bool> _done = new();
     private readonly ConcurrentQueue<string> _failures = new();
 
+    // Each group is a test, so that it has a timeout of its own.
+    private enum PageGroup { SamplesAndSpecs, Guides, Statements, Alone, Other }
+
     [SkippableFact]
-    [Trait("Tier", "Long")]
-    public async Task Commands_OfEveryDocument_Work()
+    public Task Commands_OfSamplesAndPagesWithSpecs_Work() => CheckAsync(PageGroup.SamplesAndSpecs, ExecuteAndPlanSpecsAsync);
+
+    [SkippableFact]
+    public Task Commands_OfGuides_Work() => CheckAsync(PageGroup.Guides, ExecuteOnOneServerAsync);
+
+    [SkippableFact]
+    public Task Commands_OfStatements_Work() => CheckAsync(PageGroup.Statements, ExecuteOnOneServerAsync);
+
+    [SkippableFact]
+    public Task Commands_OfPagesWithoutAServer_Work() => CheckAsync(PageGroup.Alone, ExecuteEachPageAloneAsync);
+
+    [SkippableFact]
+    public Task Commands_OfOtherPages_Work() => CheckAsync(PageGroup.Other, ExecuteOnOneServerAsync);
+
+    private static PageGroup GroupOf(string page)
+    {
+        if (s_alone.Contains(page))
+            return PageGroup.Alone;
+        // A spec may name the tables of its page, and those of the samples.
+        var hasSpec = Documents.Blocks.Any(block => block.File == page && block.Language == "json");
+        if (hasSpec || !page.StartsWith(Documents.Manual, StringComparison.Ordinal))
+            return PageGroup.SamplesAndSpecs;
+        return page[Documents.Manual.Length..].Split('/')[0] switch
+        {
+            "guides" => PageGroup.Guides,
+            "sql" => PageGroup.Statements,
+            _ => PageGroup.Other,
+        };
+    }
+
+    private async Task CheckAsync(PageGroup group, Func<IEnumerable<MarkdownBlock>, Task> execute)
     {
         Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");
         await NodeTools.InstallAsync();
         var blocks = Documents.Blocks.Where(block => block.Language is "sh" or "bash" && block.File != TutorialTests.Page).ToList();
         if (Environment.GetEnvironmentVariable("PIPELINE_PAGES") is { Length: > 0 } pages)
         {
-            var chosen = blocks.Where(block => pages.Split(',').Any(part => block.File.Contains(part, StringComparison.Ordinal))).ToList();
-            Assert.NotEmpty(chosen);
-            await ExecuteEachPageAloneAsync(chosen);
+            blocks.RemoveAll(block => !pages.Split(',').Any(part => block.File.Contains(part, StringComparison.Ordinal)));
+            execute = ExecuteEachPageAloneAsync;
         }
-        else
-        {
-            await ExecuteTogetherAsync(blocks.Where(block => !s_alone.Contains(block.File)));
-            await ExecuteEachPageAloneAsync(blocks.Where(block => s_alone.Contains(block.File)));
-        }
+        Assert.NotEmpty(blocks);
+        await execute(blocks.Where(block => GroupOf(block.File) == group));
         Assert.True(_failures.IsEmpty, $"{_failures.Count} of the documented commands do not work:\n\n{string.Join("\n\n", _failures)}");
+    }
+
+    private async Task ExecuteOnOneServerAsync(IEnumerable<MarkdownBlock> blocks)
+    {
+        await using var newcomer = new Newcomer();
+        await ExecuteAsync(newcomer, blocks, startsServer: true);
     }
 
     private async Task ExecuteEachPageAloneAsync(IEnumerable<MarkdownBlock> blocks)
@@ -90,7 +126,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
         }
     }
 
-    private async Task ExecuteTogetherAsync(IEnumerable<MarkdownBlock> all)
+    private async Task ExecuteAndPlanSpecsAsync(IEnumerable<MarkdownBlock> all)
     {
         await using Newcomer one = new(), other = new();
         var blocks = all.ToLookup(block => s_apart.Any(folder => block.File.StartsWith(folder, StringComparison.Ordinal)));

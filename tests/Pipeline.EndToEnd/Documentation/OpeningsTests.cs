@@ -1,48 +1,52 @@
-using System.Text.RegularExpressions;
-using Pipeline.EndToEnd.Fixtures;
-
 namespace Pipeline.EndToEnd.Documentation;
 
 /// <summary>A feature's page opens with commands and their output, which <see cref="CommandsTests"/> compares with a real run.</summary>
 [Trait("Tier", "Quick")]
-public sealed partial class OpeningsTests
+public sealed class OpeningsTests
 {
-    private const string IndexFolder = "functions/docs";
-
-    private static readonly string[] s_exceptions =
+    // Other tests compare the output of these.
+    private static readonly string[] s_withoutShell =
     [
-        // These describe no single feature.
-        "functions/README.md", "functions/docs/commands.md", "functions/docs/contributing.md", "functions/docs/routes.md",
-        "functions/docs/settings.md", "functions/docs/tried.md", "functions/docs/triggers.md", "functions/docs/upgrading.md",
-        "functions/docs/statements.md", "tests/README.md",
-        // These need Azure.
-        "infra/README.md", "infra/RUNBOOKS.md",
-        // ServerOpeningsTests has these, which need another server or a client.
-        "functions/Pipeline.Embedded.Cluster/README.md", "functions/Pipeline.Postgres/README.md",
-        "functions/Pipeline.Streams.Kafka/README.md", "functions/Pipeline.Gateway/README.md",
-        // These open with C#. The tests that compile it compare its output.
-        "functions/Pipeline.Client/README.md", "functions/Pipeline.Simulation/PROGRAMS.md", "functions/Pipeline.Sql/Extensions/README.md",
-        "functions/Pipeline.Batch/Apply/README.md",
+        // ServerOpeningsTests has these, which need another server or program.
+        "operate/cluster.md", "guides/postgres-databases.md", "guides/kafka.md", "guides/sql-clients.md", "guides/mpi.md",
+        "sql/create-type.md",
+        // These open with C#, which the tests compile.
+        "guides/dotnet-client.md", "guides/simulation-programs.md", "guides/sql-functions.md", "guides/csharp-functions.md",
+        "guides/custom-sinks.md",
         // PythonPackageTests runs this.
-        "functions/python/README.md",
-        // This needs a browser.
-        "functions/Pipeline.Functions/Dashboard/README.md",
+        "guides/python.md",
     ];
 
+    private static readonly string[] s_withoutOutput =
+    [
+        // These need Azure, its tools or a certificate.
+        "operate/azure.md", "operate/azure-costs.md", "operate/azure-local-testing.md", "operate/azure-recovery.md", "operate/runbooks.md",
+        "operate/tls.md",
+        // This shows a screenshot.
+        "guides/dashboard.md",
+        // This is an index.
+        "sql/statements.md",
+    ];
+
+    private static readonly string[] s_statementSections = ["Examples", "Syntax", "Rules"];
+
+    [Theory]
+    [InlineData("guides/")]
+    [InlineData("operate/")]
+    public void Guides_BeforeTheirFirstSection_ShowAnExampleAndItsOutput(string folder) =>
+        Assert.All(PagesIn(folder), page => AssertShowsOutput(page, SectionsOf(page)[0]));
+
     [Fact]
-    public void FeaturePages_BeforeTheirFirstSection_ShowCommandsAndTheirOutput()
+    public void StatementPages_HaveExamplesWithOutput_ThenSyntax_ThenRules() => Assert.All(PagesIn("sql/"), page =>
     {
-        var rows = Documents.Text($"{IndexFolder}/README.md").Split('\n').Where(line => line.StartsWith('|'));
-        var pages = rows.SelectMany(row => PageLink().Matches(row))
-            .Select(link => Path.Combine(Repository.Root, IndexFolder, link.Groups["path"].Value))
-            .Select(path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/'))
-            .ToList();
+        var sections = SectionsOf(page);
+        Assert.Equal(s_statementSections, sections.Skip(1).Select(section => section.Split('\n')[0]));
+        AssertShowsOutput(page, sections[1]);
+    });
 
-        var lacking = pages.Except(s_exceptions).Where(page => !OpensWithOutput(page)).ToList();
-
-        Assert.Empty(s_exceptions.Except(pages));
-        Assert.True(lacking.Count == 0, $"These pages do not open with a 'sh' block and its 'text' block:\n{string.Join('\n', lacking)}");
-    }
+    [Fact]
+    public void Exceptions_NamePagesThatExist() =>
+        Assert.All(s_withoutShell.Concat(s_withoutOutput), page => Assert.Contains(Documents.Manual + page, Documents.All));
 
     [Theory]
     [InlineData("", true)]
@@ -70,12 +74,23 @@ public sealed partial class OpeningsTests
     public void Output_OfACommand_MustMatchApartFromEllipses(string shown, string printed, bool matches) =>
         Assert.Equal(matches, new ShownOutput(new MarkdownBlock("a.md", 1, "text", shown)).Matches(printed));
 
-    private static bool OpensWithOutput(string page)
+    // Their paths are below the manual's folder.
+    private static List<string> PagesIn(string folder)
     {
-        var opening = Documents.Text(page).Split("\n## ")[0];
-        return MarkdownBlock.Read(page, opening).Any(block => block.Language == "sh" && ShownOutput.After(block, opening) is not null);
+        var pages = Documents.InManual(folder).Except(Documents.InManual("operate/upgrade/"))
+            .Select(page => page[Documents.Manual.Length..]).Except(s_withoutOutput).ToList();
+        Assert.NotEmpty(pages);
+        return pages;
     }
 
-    [GeneratedRegex(@"\]\((?<path>[^)#]+\.md)[)#]")]
-    private static partial Regex PageLink();
+    private static string[] SectionsOf(string page) => Documents.Text(Documents.Manual + page).ReplaceLineEndings("\n").Split("\n## ");
+
+    private static void AssertShowsOutput(string page, string section)
+    {
+        var blocks = MarkdownBlock.Read(page, section);
+        var showsOutput = s_withoutShell.Contains(page)
+            ? blocks.Skip(1).Any(block => block.Language == "text")
+            : blocks.Any(block => block.Language == "sh" && ShownOutput.After(block, section) is not null);
+        Assert.True(showsOutput, $"{page} does not open with a 'sh' block and its 'text' block.");
+    }
 }

@@ -42,8 +42,9 @@ public sealed class OwnCodeTests
                 .SelectMany(File.ReadLines).Order(StringComparer.Ordinal).ToList()),
             found => found.Count == 2);
         Assert.Equal(["[\"a\",2.5]", "[\"b\",2.5]"], lines);
+        ShownOutput.FirstOf("functions/docs/guides/custom-sinks.md").AssertMatches(string.Join('\n', lines));
 
-        const string Page = "functions/Pipeline.Sql/Extensions/README.md";
+        const string Page = "functions/docs/guides/sql-functions.md";
         var query = ShellCommand.In(Documents.Blocks.First(block => block is { File: Page, Language: "console" }))[0].Pipeline![1];
         using var answer = await http.PostAsync("api/query?format=csv", new StringContent(query));
         ShownOutput.FirstOf(Page).AssertMatches(await answer.Content.ReadAsStringAsync());

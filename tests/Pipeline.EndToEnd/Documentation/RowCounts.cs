@@ -5,7 +5,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.EndToEnd.Documentation;
 
-/// <summary>The function that functions/README.md adds to the app.</summary>
+/// <summary>The function that functions/docs/internals/contributing.md adds to the app.</summary>
 public sealed class RowCounts(DatasetCatalog datasets)
 {
     [Function("CountRows")]

@@ -16,7 +16,7 @@ public sealed partial class ServerOpeningsTests
         using var database = new TestDatabase();
         database.Run("create table orders (id int primary key, status text)");
         database.Run("insert into orders values (1, 'paid'), (2, 'open'), (3, 'paid')");
-        await FollowAsync("functions/Pipeline.Postgres/README.md", database.ConnectionString);
+        await FollowAsync("functions/docs/guides/postgres-databases.md", database.ConnectionString);
     }
 
     [SkippableFact]
@@ -27,7 +27,7 @@ public sealed partial class ServerOpeningsTests
             await mock.ProduceAsync("visits", new Message<Null, string> { Value = $$"""{"page": "{{page}}"}""" });
         using var admin = new DependentAdminClientBuilder(mock.Handle).Build();
         var broker = admin.GetMetadata(TimeSpan.FromMinutes(1)).Brokers[0];
-        await FollowAsync("functions/Pipeline.Streams.Kafka/README.md", $"{broker.Host}:{broker.Port}");
+        await FollowAsync("functions/docs/guides/kafka.md", $"{broker.Host}:{broker.Port}");
     }
 
     [SkippableFact]
@@ -35,14 +35,38 @@ public sealed partial class ServerOpeningsTests
     {
         await NodeTools.InstallAsync();
         await using var azurite = await AzuriteAccount.StartAsync(NodeTools.Folder, CancellationToken.None);
-        await FollowAsync("functions/Pipeline.Embedded.Cluster/README.md", azurite.ConnectionString);
+        await FollowAsync("functions/docs/operate/cluster.md", azurite.ConnectionString);
     }
 
     [SkippableFact]
     public async Task Gateway_WithPsql_PrintsWhatThePageShows()
     {
         (await ClientPrograms.RunAsync("psql", "--version")).Expect(0);
-        await FollowAsync("functions/Pipeline.Gateway/README.md", server: "");
+        await FollowAsync("functions/docs/guides/sql-clients.md", server: "");
+    }
+
+    [SkippableFact]
+    public async Task CreateType_WithPsql_PrintsWhatThePageShows()
+    {
+        (await ClientPrograms.RunAsync("psql", "--version")).Expect(0);
+        await FollowAsync("functions/docs/sql/create-type.md", server: "");
+    }
+
+    [SkippableFact]
+    public async Task Mpi_WithMpich_PrintsWhatThePageShows()
+    {
+        const string Page = "functions/docs/guides/mpi.md";
+        var programs = Path.Combine(Environment.GetEnvironmentVariable("PIPELINE_TEST_PROGRAMS") ?? "", "bin");
+        Requires.That(File.Exists(Path.Combine(programs, "mpicc")), "This test needs MPICH in PIPELINE_TEST_PROGRAMS: see .ci/run.");
+        await using var newcomer = new Newcomer();
+        newcomer.Prepare();
+        var commands = ShellCommand.In(Documents.Blocks.First(block => block.File == Page));
+        var setup = $"export MPICH_CC=cc PATH=\"{programs}:$PATH\" PIPELINE_TEST_PATH=\"{programs}:$PIPELINE_TEST_PATH\"";
+        var steps = commands.SkipLast(1).Select(command => $"{command.Text} >&2").Prepend(setup).Append(commands[^1].Text);
+
+        var outcome = await newcomer.RunAsync(string.Join(" && ", steps));
+
+        ShownOutput.FirstOf(Page).AssertMatches(outcome.Expect(0).Out);
     }
 
     // The server is the value of the setting that the page exports.

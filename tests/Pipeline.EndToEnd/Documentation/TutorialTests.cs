@@ -5,7 +5,7 @@ namespace Pipeline.EndToEnd.Documentation;
 /// <summary>The tutorial is followed in a new clone. A text block is what the command before it prints; an ellipsis is any text.</summary>
 public sealed class TutorialTests
 {
-    public const string Page = "functions/docs/tutorial.md";
+    public const string Page = "functions/docs/start/tutorial.md";
 
     private const string Port = "5433";
 

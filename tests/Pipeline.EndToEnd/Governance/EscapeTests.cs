@@ -14,7 +14,7 @@ public sealed class EscapeTests : IDisposable
 {
     private const string Refused = "rejected";
     private const string Bound = "inherits the policy";
-    private const string Page = "functions/Pipeline.Governance/Residency/README.md";
+    private const string Page = "functions/docs/internals/residency-tests.md";
 
     private static readonly (string How, string Query, string More)[] s_queries =
     [

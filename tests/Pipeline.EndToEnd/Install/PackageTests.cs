@@ -63,11 +63,11 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
 
         Assert.Matches(@"Failed:\s+0, Passed:\s+3,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
         var job = await RunAsync("dotnet", app, "run", "--no-build", "--project", "src/Heat.Local", "--", "run", "jobs/rod.json", "--output", "csv");
-        ShownOutput.FirstOf("functions/Pipeline.Simulation/PROGRAMS.md").AssertMatches(job.Out);
+        ShownOutput.FirstOf("functions/docs/guides/simulation-programs.md").AssertMatches(job.Out);
         string[] local = ["run", "--no-build", "--project", "src/Heat.Local", "--"];
         await RunAsync("dotnet", app, [.. local, "run", "jobs/fares.json"]);
         var tariffs = await RunAsync("dotnet", app, [.. local, "query", "from tariffs order by zone", "--output", "csv"]);
-        ShownOutput.FirstOf("functions/Pipeline.Batch/Apply/README.md").AssertMatches(tariffs.Out);
+        ShownOutput.FirstOf("functions/docs/guides/csharp-functions.md").AssertMatches(tariffs.Out);
         // The OpenAPI document needs the modules' XML documentation.
         Assert.True(File.Exists(Path.Combine(app, "src/Heat.Local/bin/Debug/net10.0/Pipeline.Jobs.xml")));
 

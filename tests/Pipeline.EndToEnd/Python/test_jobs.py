@@ -276,6 +276,6 @@ for number, frame in enumerate(frames):
 
 @pytest.mark.long
 def test_the_example_of_the_manual_prints_what_it_shows(server: Server) -> None:
-    page = (Path(__file__).parents[3] / "functions" / "python" / "README.md").read_text("utf-8")
+    page = (Path(__file__).parents[3] / "functions" / "docs" / "guides" / "python.md").read_text("utf-8")
     code, shown = (page.split(f"```{language}\n")[1].split("```")[0] for language in ("python", "text"))
     assert subprocess.check_output([sys.executable, "-c", code], cwd=server.root.parent, text=True) == shown

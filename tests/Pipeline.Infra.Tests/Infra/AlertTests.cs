@@ -28,13 +28,13 @@ public partial class AlertTests
     [SkippableFact]
     public void Rule_EveryOne_HasARunbook()
     {
-        var runbooks = Repository.Read("infra/RUNBOOKS.md").ReplaceLineEndings("\n");
+        var runbooks = Repository.Read("functions/docs/operate/runbooks.md").ReplaceLineEndings("\n");
         var rules = Rules(Deployment.OfScenario("public").Alerts()).ToList();
 
         Assert.Superset(new HashSet<string> { "failed-jobs", "dead-lettered-events", "stream-lag", "stuck-orchestrations" }, rules.Select(rule => rule.Name).ToHashSet());
         foreach (var rule in rules)
         {
-            Assert.EndsWith($"infra/RUNBOOKS.md, section {rule.Name}.", rule.Text("description"), StringComparison.Ordinal);
+            Assert.EndsWith($"functions/docs/operate/runbooks.md#{rule.Name}.", rule.Text("description"), StringComparison.Ordinal);
             Assert.Contains($"\n## {rule.Name}\n", runbooks, StringComparison.Ordinal);
             Assert.True(rule.Flag("enabled"));
             Assert.Contains("actionGroups", rule.Find("actions").GetRawText(), StringComparison.OrdinalIgnoreCase);

@@ -36,7 +36,8 @@ public sealed class IdleCostTests
         var month = (HoursPerMonth * perHour) + alerts + Logs;
         var row = FormattableString.Invariant($"| {hour.Executions} | {hour.Writes} | {hour.Reads} | {alerts:F2} | **{month:F2}** |");
         Assert.True(month < limit, row);
-        Assert.True(Repository.Read("infra/README.md").Contains(row, StringComparison.Ordinal), $"The guide lacks the row {row}");
+        Assert.True(Repository.Read("functions/docs/operate/azure-costs.md").Contains(row, StringComparison.Ordinal),
+            $"The guide lacks the row {row}");
     }
 
     [Fact]

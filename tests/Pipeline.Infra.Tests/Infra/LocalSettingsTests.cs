@@ -70,11 +70,11 @@ public partial class LocalSettingsTests
     [Fact]
     public void Sample_EveryLine_IsExplained()
     {
-        var guide = Repository.Read("infra/README.md");
+        var guide = Repository.Read("functions/docs/operate/azure-local-testing.md");
         var names = Read(AzuriteOnly).Keys.Union(Read(WithHubs).Keys)
             .Select(name => name.Split('.') is [_, var function, _] ? function : name);
 
-        var pages = guide[guide.IndexOf("## Local testing", StringComparison.Ordinal)..] + Repository.Read("functions/docs/settings.md");
+        var pages = guide + Repository.Read("functions/docs/reference/settings.md");
         Assert.All(names, name => Assert.Contains($"`{name}`", pages));
     }
 

@@ -71,7 +71,7 @@ public class WorkflowTests
     [Fact]
     public void Guide_EveryVariableOfTheParameters_IsExplained()
     {
-        var guide = Repository.Read("infra/README.md");
+        var guide = Repository.Read("functions/docs/operate/azure.md");
 
         Assert.All(AzdParameters.Variables.Where(name => name.StartsWith("PIPELINE_", StringComparison.Ordinal)), name => Assert.Contains($"`{name}`", guide, StringComparison.Ordinal));
     }

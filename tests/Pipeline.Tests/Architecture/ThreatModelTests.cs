@@ -5,7 +5,7 @@ namespace Pipeline.Tests.Architecture;
 /// <summary>Every line of the threat model names a test, and there is one of that name.</summary>
 public partial class ThreatModelTests
 {
-    private const string Heading = "## Threat model";
+    private const string Heading = "# Threat model";
 
     [Fact]
     public void Threat_EachLine_NamesATestThatExists()
@@ -21,7 +21,9 @@ public partial class ThreatModelTests
     }
 
     private static List<string> Lines() =>
-        [.. Repository.Read("functions/Pipeline.Api/Access/README.md").ReplaceLineEndings("\n").Split('\n').SkipWhile(line => line != Heading).Where(line => line.StartsWith('|') && !line.StartsWith("| | threat", StringComparison.Ordinal) && !line.StartsWith("|---", StringComparison.Ordinal))];
+        [.. Repository.Read("functions/docs/internals/threat-model.md").ReplaceLineEndings("\n").Split('\n')
+            .SkipWhile(line => line != Heading).Where(line => line.StartsWith('|')
+                && !line.StartsWith("| | threat", StringComparison.Ordinal) && !line.StartsWith("|---", StringComparison.Ordinal))];
 
     [GeneratedRegex(@"`(?<class>\w+)\.(?<method>\w+)` \|$")]
     private static partial Regex TestName();

@@ -20,10 +20,10 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
     public void CommandsPage_HasEveryCommandAndOption()
     {
         var root = CommandLine.Root;
-        AssertIsCurrent("commands.md",
+        AssertIsCurrent("reference/commands.md",
         [
             "# Commands",
-            "This page lists what `--help` prints for each command. The [guide](../Pipeline.Embedded/Cli/README.md) has examples.",
+            "This page lists what `--help` prints for each command. The [guide](../guides/command-line.md) has examples.",
             "Every command takes these options.",
             .. ParametersOf(root),
             .. root.Subcommands.OrderBy(command => command.Name, StringComparer.Ordinal).SelectMany(command => Describe(command, "##")),
@@ -48,10 +48,10 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
                    let operation = method.Value!
                    let route = $"`{method.Key.ToUpperInvariant()} {path.Key}`"
                    group $"| {route} | {operation["x-role"]} | {Escape((string?)operation["summary"])} |" by $"{operation["tags"]![0]}";
-        AssertIsCurrent("routes.md",
+        AssertIsCurrent("reference/routes.md",
         [
             "# Routes",
-            "This page lists the routes of the [HTTP API](../Pipeline.Api/README.md), each with the lowest role that may call it.\n"
+            "This page lists the routes of the [HTTP API](../guides/http-api.md), each with the lowest role that may call it.\n"
                 + "A running app describes their parameters, bodies and responses at `/api/docs`.",
             .. rows.OrderBy(tag => tag.Key, StringComparer.Ordinal)
                 .Select(tag => $"## {tag.Key}\n\n| route | role | purpose |\n|---|---|---|\n{string.Join('\n', tag)}"),
@@ -63,7 +63,7 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
     {
         var sources = Repository.Files(".cs").Where(file => file.StartsWith("functions/", StringComparison.Ordinal))
             .ToLookup(file => file.Split('/')[1]);
-        AssertIsCurrent("triggers.md",
+        AssertIsCurrent("reference/triggers.md",
         [
             "# Orchestrators and triggers",
             "This page lists the app's Azure Functions with their source, except for the [HTTP routes](routes.md) and the activities.\n"
@@ -85,7 +85,7 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
         string LinkTo(Type type)
         {
             var file = sources[type.Assembly.GetName().Name!].Single(path => Regex.IsMatch(Repository.Read(path), $@"class {type.Name}\b"));
-            return $"[{type.Name}](../{file["functions/".Length..]})";
+            return $"[{type.Name}](../../{file["functions/".Length..]})";
         }
     }
 
@@ -99,25 +99,40 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
                    from form in (IReadOnlyList<StatementForm>)forms!.GetValue(null)!
                    orderby form.Example
                    select RowOf(handler, form);
-        AssertIsCurrent("statements.md",
+        AssertIsCurrent("sql/statements.md",
         [
             "# SQL statements",
             "This page has an example of each kind of statement, with a link to the page that explains it. The role is the lowest that\n"
-                + "may run it; [grants](../Pipeline.Governance/Grants/README.md) may ask for more. "
+                + "may run it; [grants](../operate/grants.md) may ask for more. "
                 + "The action is its name in the audit log.",
-            $"| statement | purpose | role | action | handler |\n|---|---|---|---|---|\n{string.Join('\n', rows)}",
-            "`EXPLAIN` before any of them returns its plan, and `SHOW TABLES` lists the tables and views. Neither can be a job's query.\n"
-                + "`SET search_path` lasts for a script, a prompt or a connection. Other statements are rejected, each by its name.",
+            "They work in `pipeline query`, in `.sql` files and specs, over HTTP, in the dashboard and through the SQL endpoint.",
+            $"| statement | purpose | role | action |\n---|---|---|---|\n{string.Join('\n', rows)}",
+            "## Transactions and sessions",
+            """
+            | statement | purpose |
+            |---|---|
+            | [`BEGIN`, `COMMIT`, `ROLLBACK`](transactions.md#examples) | Makes several changes take effect together, or not at all. |
+            | [`SAVEPOINT s`, `ROLLBACK TO s`](transactions.md#syntax) | Undoes a part of a transaction. |
+            | [`SET search_path = sales`](create-schema.md#syntax) | Sets the default schemas of a script, a prompt or a connection. |
+            | [`EXPLAIN SELECT * FROM t`](show.md#syntax) | Returns the plan of a statement. It cannot be a job's query. |
+            | [`SHOW TABLES`](show.md#syntax) | Lists the tables and views. It cannot be a job's query either. |
+            """.ReplaceLineEndings("\n"),
+            "[SQL clients](../guides/sql-clients.md) also have cursors, prepared statements, session settings and `COPY … FROM STDIN`.\n"
+                + "A statement that is not supported is rejected with an error that names it.",
         ]);
 
         static string RowOf(Type handler, StatementForm form)
         {
-            var json = JsonSerializer.SerializeToUtf8Bytes(new { kind = "batch", name = "example", query = form.Example });
+            // The app replaces the temporary schema by the session's own before it checks the role.
+            var temporary = SchemaNames.TemporaryOf(new string('0', 32));
+            var query = form.Example == SqlSession.Discard ? $"DROP SCHEMA IF EXISTS {temporary} CASCADE" : form.Example;
+            var json = JsonSerializer.SerializeToUtf8Bytes(new { kind = "batch", name = "example", query });
             var spec = BatchSpec.Read(JobSpec.Parse(json, null));
             Assert.IsType(handler, spec.Handler);
             var role = AccessSettings.Word(form.NeedsOperator ? Role.Operator : spec.Handler.RoleOf(spec));
             var action = spec.Statement is AccessStatement ? "the whole statement" : $"`{spec.Handler.CommandOf(spec)}`";
-            return $"| [`{form.Example}`](../{form.Page}) | {form.Summary} | {role} | {action} | `{handler.Name}` |";
+            action = action.Replace(temporary, "pg_temp_…", StringComparison.Ordinal);
+            return $"| [`{form.Example}`]({form.Page}) | {form.Summary} | {role} | {action} |";
         }
     }
 

@@ -20,7 +20,7 @@ internal static class SettingsPage
         # Settings
 
         Settings are environment variables, or `Values` in a `local.settings.json`
-        [beside `host.json`](../Pipeline.Embedded.Host/README.md). On Azure they are [app settings](../../infra/README.md#settings).
+        [beside `host.json`](../operate/single-machine.md). On Azure they are [app settings](../operate/azure.md#settings).
         `pipeline doctor` reports unknown names and invalid values. A setting can also override host.json, as
         `AzureFunctionsJobHost__extensions__eventHubs__maxEventBatchSize` does.
 
@@ -31,11 +31,11 @@ internal static class SettingsPage
         "Storage and connections",
         ("`AzureWebJobsStorage`", "a Blob storage connection string; `UseDevelopmentStorage=true` is Azurite", "local files"),
         (Keys("AzureWebJobsStorage"), "the account by identity; `clientId` selects a user-assigned one", ""),
-        ("`PipelineStorage`", "in the same forms, a [separate account](../../infra/README.md#what-is-deployed) for data", ""),
+        ("`PipelineStorage`", "in the same forms, a [separate account](../operate/azure.md#what-is-deployed) for data", ""),
         ("`Pipeline__StoreRoot`", "the folder of local files", "`.pipeline/store`"),
-        ("`PipelineConnections__NAME`", "[a container, S3 bucket or directory](../Pipeline.Storage/Connections/README.md#settings)", ""),
-        ("`PipelinePostgres__NAME`", "[a PostgreSQL database](../Pipeline.Postgres/README.md)", ""),
-        ("`PipelineKafka__NAME`, `PipelineSchemaRegistry__NAME`", "[Kafka, and a registry](../Pipeline.Streams.Kafka/README.md)", ""));
+        ("`PipelineConnections__NAME`", "[a container, S3 bucket or directory](connections.md#storage)", ""),
+        ("`PipelinePostgres__NAME`", "[a PostgreSQL database](../guides/postgres-databases.md)", ""),
+        ("`PipelineKafka__NAME`, `PipelineSchemaRegistry__NAME`", "[Kafka, and a registry](../guides/kafka.md)", ""));
 
     private static string Access => Table(
         "Access and governance",
@@ -48,7 +48,7 @@ internal static class SettingsPage
         ("`PipelineEntraLookupClientId`", "the client id of the app's registration, to look up schedules' owners in Entra", "none"),
         ("`PipelineEntraRequired`", "with App Service authentication, whether a key also needs an account", "`true` only with `host`"),
         ("`AzureWebJobs.SealAuditLog.Disabled`",
-            "`true` turns off the [seal](../Pipeline.Api/Access/README.md#verification) of the audit log each minute", ""),
+            "`true` turns off the [seal](../operate/audit.md#verification) of the audit log each minute", ""),
         ("`PipelineWebhookHosts`", "comma-separated hosts on this machine or a private network that webhooks may call; "
             + "the platform's own addresses are never allowed", ""),
         ("`PipelineNotifyWebhook`, `PipelineNotifySecret`", "the HTTPS URL for failures, and the secret that signs them", ""),
@@ -59,8 +59,8 @@ internal static class SettingsPage
         ("`PipelineRegion`", "the app's region, for residency policies", "on Azure, `AZURE_LOCATION`"),
         ("`PipelineReleaseKeys__REGION`", "comma-separated hashes of the keys with which that region reads released totals", ""),
         ("`PipelineRegionApps__REGION__url`, `…__key`", "that region's `https://` app, and the key to ask it for totals with", ""),
-        ("`PipelinePseudonymKey`", "the secret that encrypts the [pseudonym keys](../Pipeline.Storage/Pseudonyms/README.md#keys)", ""),
-        ("`PipelinePseudonymKeyReference`", "set by provisioning, for [an upgrade](upgrading.md#key-vault-references)", ""),
+        ("`PipelinePseudonymKey`", "the secret that encrypts the [pseudonym keys](../operate/pseudonyms.md#keys)", ""),
+        ("`PipelinePseudonymKeyReference`", "set by provisioning, for [an upgrade](../operate/upgrade/1.1.md#key-vault-references)", ""),
         ("`PipelineDataRetentionDays`", "the data account's soft delete retention, so that an erasure deletes blob versions", ""),
         ("`AzureWebJobs__NAME__Disabled`", "`true` disables the trigger of the function NAME", ""),
         ("`AzureWebJobsDisableHomepage`", "`true` lets the app serve its own pages in the official host", ""));
@@ -71,7 +71,7 @@ internal static class SettingsPage
             Time(HistoryPurge.DefaultRetention)),
         ("`PipelineResultRetention`", "the same for its spec, log, result and working files", "unlimited"),
         ("`PipelineStuckAfter`", "time without progress after which an orchestration counts as stuck", Time(JobWatch.UsualStuckAfter)),
-        ("`PipelineMaxSlots`", "the slots of an app that has scaled out fully, which its [jobs share](scheduling.md#on-azure)",
+        ("`PipelineMaxSlots`", "the slots of an app that has scaled out fully, which its [jobs share](../operate/scheduling.md#on-azure)",
             "set by the templates"),
         ("`PipelineQueryCache`", "memory for the results of recent queries, on each instance. `0` turns the cache off", "`64MB`"),
         ("`PipelineSpillLimit`", "max data that a task may spill. The templates set it, as Azure does not expose the disk quota",
@@ -87,7 +87,7 @@ internal static class SettingsPage
             "no limit; 2 on Azure"),
         ("`AzureWebJobs.Maintenance.Disabled`", "`true` turns off the daily expiry and compaction", ""),
         ("`PipelineSweepInterval`",
-            "how often the [sweep](../Pipeline.Uploads/Arrivals/README.md#when-files-are-loaded) looks for missed blobs. "
+            "how often the [sweep](../guides/copy-blobs.md#when-files-are-loaded) looks for missed blobs. "
             + "`AzureWebJobs.SweepArrivals.Disabled` turns it off",
             "1m; in Blob storage, by the number of files"),
         ("`PipelineUploadHub`", "the hub of upload notifications in a private network", ""));
@@ -117,7 +117,7 @@ internal static class SettingsPage
             + "jobs later", "400ms"),
         ("`…__FailoverTimeout`", "how long a silent member keeps its tasks and leases, 15s to 1m", "30s"),
         ("`…__MaxTaskCrashes`", "how many members may die while running one task before its job fails, at least 2", "2"),
-        ("`PipelineLabels`", "the [labels](../Pipeline.Embedded.Cluster/README.md#labels) of this instance, such as `gpu,mpi`", ""));
+        ("`PipelineLabels`", "the [labels](../operate/cluster.md#labels) of this instance, such as `gpu,mpi`", ""));
 
     private static string Grid => (new GridSettings(), GridLimitSettings.Default) is var (grid, limits) ? Table(
         "Grid",

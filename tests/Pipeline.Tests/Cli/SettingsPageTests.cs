@@ -5,7 +5,7 @@ namespace Pipeline.Tests.Cli;
 
 public class SettingsPageTests
 {
-    private const string Page = "functions/docs/settings.md";
+    private const string Page = "functions/docs/reference/settings.md";
 
     [Fact]
     public void Page_IsTheGeneratedOne()

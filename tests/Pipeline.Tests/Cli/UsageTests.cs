@@ -29,6 +29,20 @@ public sealed class UsageTests
     }
 
     [Fact]
+    public async Task Help_Root_GroupsCommandsByTask_WithTheFirstStepsFirst()
+    {
+        var run = await CliRun.OfAsync("--help");
+
+        var groups = run.Out.ReplaceLineEndings("\n").Split("\n\n").Select(section => section.Split('\n'))
+            .SkipWhile(lines => lines[0] is "Description:" or "Usage:").TakeWhile(lines => lines[0] != "Options:")
+            .Select(lines => (Title: lines[0], Commands: lines.Skip(1).Select(line => line.TrimStart().Split(' ')[0]).ToList()))
+            .ToList();
+        Assert.Equal(("First steps:", "query"), (groups[0].Title, groups[0].Commands[0]));
+        Assert.All(groups, group => Assert.InRange(group.Commands.Count, 2, 10));
+        Assert.Equal(CommandLine.Verbs, groups.SelectMany(group => group.Commands));
+    }
+
+    [Fact]
     public async Task Help_Root_ListsEveryExitCode()
     {
         var run = await CliRun.OfAsync("--help");

@@ -2,7 +2,7 @@ using MyApp;
 
 namespace Pipeline.Tests.Simulation;
 
-/// <summary>The example of Simulation/PROGRAMS.md, which is the template's.</summary>
+/// <summary>The example of functions/docs/guides/simulation-programs.md, which is the template's.</summary>
 public class RodTests
 {
     [Theory]

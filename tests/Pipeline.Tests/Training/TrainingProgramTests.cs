@@ -5,7 +5,7 @@ using Pipeline.Training;
 
 namespace Pipeline.Tests.Training;
 
-/// <summary>The example of the training room's README: a network, a loss and an optimiser of somebody's own.</summary>
+/// <summary>The example of the training guide: a network, a loss and an optimiser of somebody's own.</summary>
 [Collection(TorchTests.Name)]
 public sealed class TrainingProgramTests : IDisposable
 {
@@ -22,7 +22,8 @@ public sealed class TrainingProgramTests : IDisposable
     {
         var source = Repository.Read("tests/Pipeline.Tests/Training/Towers.cs");
 
-        Assert.Contains(source[source.IndexOf("public sealed class Towers", StringComparison.Ordinal)..], Repository.Read("functions/Pipeline.Training/README.md"), StringComparison.Ordinal);
+        Assert.Contains(source[source.IndexOf("public sealed class Towers", StringComparison.Ordinal)..],
+            Repository.Read("functions/docs/guides/train-networks.md"), StringComparison.Ordinal);
     }
 
     [Fact]

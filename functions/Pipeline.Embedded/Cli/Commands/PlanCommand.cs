@@ -50,7 +50,7 @@ internal sealed class PlanCommand : Verb
         else if (plan.Cost is null)
             throw new CliException(CliFault.Usage(
                 $"--cost only supports batch and scoring jobs, but this spec is of kind '{plan.Kind}'. "
-                + "infra/README.md has formulas for the other kinds."));
+                + "functions/docs/operate/azure-costs.md has formulas for the other kinds."));
         context.Answer(plan, CliJson.Readable.JobPlan, PlanText.WriteCsv, one => PlanText.Write(context.Out, one));
     }
 

@@ -82,5 +82,5 @@ internal static class KnownSettings
 
     private static string Cure(string given, IEnumerable<string> names) =>
         NearestName.Find(given, names) is { } near ? $"Did you mean '{near}'? Otherwise remove it."
-        : "Remove it, or see functions/docs/settings.md.";
+        : "Remove it, or see functions/docs/reference/settings.md.";
 }

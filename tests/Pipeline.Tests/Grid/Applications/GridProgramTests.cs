@@ -65,7 +65,8 @@ public sealed class GridProgramTests : IDisposable
     public void Documentation_ShowsThisVeryApplication()
     {
         var source = File.ReadAllText(Path.Combine(Repository.Root, "tests", "Pipeline.Tests", "Grid", "Applications", "PrimeCounts.cs"));
-        Assert.Contains(source[source.IndexOf("public sealed record Interval", StringComparison.Ordinal)..], Repository.Read("functions/Pipeline.Grid/README.md"), StringComparison.Ordinal);
+        Assert.Contains(source[source.IndexOf("public sealed record Interval", StringComparison.Ordinal)..],
+            Repository.Read("functions/docs/guides/grid-programs.md"), StringComparison.Ordinal);
     }
 
     private static Task<HttpResponseMessage> SubmitAsync(HttpClient http, string parameters) => http.PostAsync(
