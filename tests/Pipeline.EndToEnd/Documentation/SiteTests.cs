@@ -16,7 +16,7 @@ public sealed class SiteTests
         Requires.That(restore.ExitCode == 0, $"docfx could not be installed:\n{restore.Out}\n{restore.Error}");
         using var site = new TemporaryFolder();
 
-        var build = await RunDotnetAsync("docfx", "build", Documents.Manual + "docfx.json", "--output", site.Path, "--warningsAsErrors");
+        var build = await RunDotnetAsync("docfx", "build", ".docfx.json", "--output", site.Path, "--warningsAsErrors");
 
         build.Expect(0);
         Assert.True(File.Exists(site["index.html"]));
