@@ -62,7 +62,8 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
         var fits = mode == TransactionMode.Outside
             ? rules.FindObstacle(read, use) is null
             : mode == read.Handler.TransactionMode && await rules.ModeOfAsync(read, use, ct) != TransactionMode.Outside;
-        if (!fits) throw new SpecException("/query", $"This {read.Handler.CommandOf(read)} cannot be rolled back. Put it after the COMMIT.");
+        if (!fits)
+            throw new SpecException("/query", $"This {read.Handler.CommandOf(read)} cannot be rolled back. Put it after the COMMIT.");
         if (mode == TransactionMode.Outside) return;
         try
         {

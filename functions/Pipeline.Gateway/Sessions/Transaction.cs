@@ -187,7 +187,8 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
     // A driver rolls back after an error, and then reports only what the rollback raised.
     private PgException CannotUndo(int statements)
     {
-        var reason = api.HasTransactions ? "A transaction holds only changes to tables, views and grants" : "Each statement commits by itself";
+        var reason = api.HasTransactions ? "A transaction holds only changes to tables, views and grants"
+            : "Each statement commits by itself";
         var message = $"ROLLBACK cannot undo changes: {Committed(statements)} already. "
             + $"{reason}. To go back, use 'pipeline datasets restore'.";
         if (_firstError is null) return PgException.Unsupported(message);

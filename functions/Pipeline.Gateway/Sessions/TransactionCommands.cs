@@ -77,11 +77,12 @@ internal sealed class TransactionCommands(Session session)
     private async Task<string> LockAsync(SqlTokenList sql, CancellationToken ct)
     {
         _transaction.EnsureUsable();
-        if (!session.Api.HasTransactions) throw PgException.Unsupported("LOCK needs transactions, and each statement commits by itself here.");
+        if (!session.Api.HasTransactions)
+            throw PgException.Unsupported("LOCK needs transactions, and each statement commits by itself here.");
         if (_transaction is { Status: 'I', HasMoreStatements: false })
             throw new PgException(SqlState.NoTransaction, "LOCK needs a transaction. Start one with BEGIN.");
         if (sql.Word(sql.Count - 1) == "NOWAIT")
-            throw PgException.Unsupported("NOWAIT is not supported. Nobody waits for a lock here: the later COMMIT fails. Remove the word.");
+            throw PgException.Unsupported("NOWAIT is not supported. Nobody waits for a lock here: the later COMMIT fails. Remove it.");
         var start = sql.Word(1) == "TABLE" ? 2 : 1;
         var end = Enumerable.Range(start, sql.Count - start).FirstOrDefault(index => sql.Word(index) == "IN", sql.Count);
         var query = new AppSql($"SELECT 1 FROM {sql.Slice(start, end)} LIMIT 0 FOR UPDATE", "postgres");

@@ -197,7 +197,8 @@ internal sealed class GrantedAccess(
         return isClosed ? [.. check.Rules.On(DataUse.Dataset(dataset)).Grants.Select(grant => grant.Grantee).Distinct()] : null;
     }
 
-    public override async Task<IReadOnlyList<string>> BeforeUndropAsync(string dataset, IReadOnlyList<string> grantees, CancellationToken ct)
+    public override async Task<IReadOnlyList<string>> BeforeUndropAsync(
+        string dataset, IReadOnlyList<string> grantees, CancellationToken ct)
     {
         IReadOnlyList<string> warnings = [];
         await grants.ChangeAsync(rules =>
@@ -317,7 +318,8 @@ internal sealed class GrantedAccess(
     private async Task<AccessRules> ReadWithStagedAsync(CancellationToken ct)
     {
         var rules = await grants.ReadAsync(ct);
-        if (TransactionScope.Current is not { } scope || await scope.FindAsync(documents.Log.Transactions, ct) is not { } record) return rules;
+        if (TransactionScope.Current is not { } scope || await scope.FindAsync(documents.Log.Transactions, ct) is not { } record)
+            return rules;
         foreach (var table in record.Tables.Where(table => !rules.On(DataUse.Dataset(table.Name)).IsClosed))
         {
             if (record.DefinitionOf(table.Name)?.Origin is { } origin && rules.On(DataUse.Dataset(origin.Name)) is { IsClosed: true } moved)

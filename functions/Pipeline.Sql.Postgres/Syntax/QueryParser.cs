@@ -90,7 +90,7 @@ internal sealed class QueryParser
             if (_tokens.AcceptAny("update", "no key update", "share", "key share") is null) throw _tokens.Unexpected("UPDATE or SHARE");
             if (_tokens.Accept("of")) _tokens.List(_tokens.Name);
             if (_tokens.At("nowait") || _tokens.At("skip locked"))
-                throw Errors.Unsupported("NOWAIT or SKIP LOCKED", "Nobody waits for a lock here: the later COMMIT fails. Remove the words.");
+                throw Errors.Unsupported("NOWAIT or SKIP LOCKED", "Nobody waits for a lock here: the later COMMIT fails. Remove that.");
             _tokens.HasLockingClause = true;
         }
     }

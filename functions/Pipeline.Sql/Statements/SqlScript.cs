@@ -118,8 +118,9 @@ internal static class SqlScript
             throw tokens.Unsupported("A savepoint or a transaction's mode in a script", "Remove it, or use --postgres-port.");
         if (begins && begun is not null) throw tokens.Error("A transaction is open already. End it with COMMIT first.");
         if (!begins && begun is null) throw tokens.Error($"{tokens.Peek()} needs an earlier BEGIN.");
+        var commits = statement is TransactionStatement.Commit;
         for (var i = begun ?? statements.Count; i < statements.Count; i++)
-            statements[i] = statements[i] with { Block = new ScriptBlock(begun!.Value + 1, Commits: statement is TransactionStatement.Commit) };
+            statements[i] = statements[i] with { Block = new ScriptBlock(begun!.Value + 1, commits) };
         begun = begins ? statements.Count : null;
         return true;
     }

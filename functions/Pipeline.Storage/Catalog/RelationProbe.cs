@@ -45,6 +45,7 @@ internal sealed record RelationProbe(bool HasLog, ObjectInfo? ViewFile, bool Has
         var hasObjects = store.ListAsync(DatasetFolders.Container, $"{name}/", ct)
             .AnyAsync(file => !DeltaPath.IsInLogFolder(file.Path), ct).AsTask();
         await Task.WhenAll(listing, viewFile, hasObjects);
-        return await listing is { IsVacant: true } log ? new(HasLog: false, await viewFile, await hasObjects) { LogStart = log.Start } : null;
+        return await listing is { IsVacant: true } log
+            ? new(HasLog: false, await viewFile, await hasObjects) { LogStart = log.Start } : null;
     }
 }

@@ -55,7 +55,7 @@ internal sealed class ViewIndex(IObjectStore store)
         await store.DeleteAsync(Container, ViewMarker(name), ct);
     }
 
-    /// <summary>The same if it has had a view. The marker of a table stays with its vacant log, so that lists still skip the name.</summary>
+    /// <summary>The same if it has had a view. The marker of a table stays with its vacant log, so that lists skip the name.</summary>
     public async Task RemoveViewAsync(string name, CancellationToken ct)
     {
         if (await store.FindAsync(Container, ViewMarker(name), ct) is not null) await RemoveAsync(name, ct);

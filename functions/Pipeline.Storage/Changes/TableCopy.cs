@@ -16,6 +16,9 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
 
     private readonly IObjectStore _store = datasets.Store;
 
+    /// <summary>The names of the files with a dataset's pseudonymised columns and its retention.</summary>
+    public static IReadOnlyList<string> Settings { get; } = [DatasetPseudonyms.FileName, DatasetRetention.FileName];
+
     /// <summary>The name of the copy's commit in its history.</summary>
     public string Operation { get; init; } = "CLONE";
 
@@ -40,12 +43,11 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
                 && (!DatasetFolders.IsTableFile(path) || DatasetUploads.IsRenamed(path)), ct);
     }
 
-    /// <summary>The names of the files with a dataset's pseudonymised columns and its retention, as far as it has them.</summary>
+    /// <summary>Those of the <see cref="Settings"/> that a dataset has.</summary>
     public static async Task<List<string>> SettingsOfAsync(IObjectStore store, string dataset, CancellationToken ct)
     {
-        List<string> names = [DatasetPseudonyms.FileName, DatasetRetention.FileName];
-        var found = await Concurrent.SelectAsync(names, setting => store.FindAsync(Container, $"{dataset}/{setting}", ct), ct);
-        return [.. names.Where((_, i) => found[i] is not null)];
+        var found = await Concurrent.SelectAsync(Settings, setting => store.FindAsync(Container, $"{dataset}/{setting}", ct), ct);
+        return [.. Settings.Where((_, i) => found[i] is not null)];
     }
 
     /// <summary>Copies the table with its history and its settings, and returns the copy.</summary>

@@ -95,10 +95,14 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
         }
 
         if (record.Find(table.Dataset)!.Id != table.Metadata.Id) throw Changed(table.Dataset);
-        await new TableCopy(datasets, table, name, record.Id).CopySettingsAsync(ct);
         await onCopied(copy);
-        var pseudonyms = await StagedLog.PseudonymsOfAsync(store, name, ct);
-        return record with { Tables = [.. record.Tables.Select(own => own.Name == name ? own with { Pseudonyms = pseudonyms } : own)] };
+        if (await TableCopy.SettingsOfAsync(store, table.Dataset, ct) is []) return record;
+        var target = record.Find(name)! with { HasCopiedSettings = true };
+        record = await datasets.Log.Transactions.TryWriteAsync(With(target), ct) ?? throw TransactionStore.Ended();
+        await new TableCopy(datasets, table, name, record.Id).CopySettingsAsync(ct);
+        return With(target with { Pseudonyms = await StagedLog.PseudonymsOfAsync(store, name, ct) });
+
+        TransactionRecord With(StagedTable changed) => record with { Tables = [record.Find(table.Dataset)!, changed] };
     }
 
     // An earlier attempt has published the new table. Up to version 1.4, it did that before it marked the old one.

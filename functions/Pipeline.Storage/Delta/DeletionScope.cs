@@ -12,6 +12,9 @@ internal enum DeletionScope
     /// <summary>Only the log and the data files that it names.</summary>
     Log,
 
+    /// <summary>Those, and the settings that a rename has copied.</summary>
+    Copy,
+
     /// <summary>Only the content of the log: the rest is gone already.</summary>
     Entries,
 }

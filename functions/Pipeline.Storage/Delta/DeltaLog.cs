@@ -154,7 +154,8 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
 
         var state = before is null ? new DeltaState() : new DeltaState(before);
         commit.ForEach(state.Apply);
-        var after = new DeltaSnapshot(dataset, state.VersionAt(entry), DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value), state)
+        var after = new DeltaSnapshot(
+            dataset, state.VersionAt(entry), DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value), state)
         {
             Checkpoint = before?.Checkpoint,
             LogBytes = (before?.LogBytes ?? 0) + written.Length,

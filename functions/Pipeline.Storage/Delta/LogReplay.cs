@@ -31,7 +31,7 @@ internal sealed class LogReplay(IObjectStore store, string dataset)
     public DeltaSnapshot ToSnapshot(LogLayout layout) => new(dataset, Last, _committedAt, _state) { Layout = layout };
 
     /// <summary>Applies the next commit.</summary>
-    /// <exception cref="ObjectNotFoundException">It is erased. What took its place was written before, so a new listing has that.</exception>
+    /// <exception cref="ObjectNotFoundException">It is erased. A new listing has what was written in its place.</exception>
     public void Apply(ObjectInfo commit, byte[] lines)
     {
         var actions = new List<DeltaAction>();

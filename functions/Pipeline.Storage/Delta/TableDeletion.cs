@@ -155,6 +155,8 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         var gone = all.Select(file => file.Path).Except(WithOrigins(fresh));
         if (scope == DeletionScope.Table) gone = gone.Except([ViewFiles.PathOf(dataset)]);
         if (scope == DeletionScope.Log) gone = gone.Intersect(WithOrigins(known));
+        if (scope == DeletionScope.Copy)
+            gone = gone.Intersect(WithOrigins(known).Concat(TableCopy.Settings.Select(setting => $"{dataset}/{setting}")));
         return await ForEachAsync(marked, gone, path => store.DeleteAsync(DatasetFolders.Container, path, ct), ct);
 
         IEnumerable<string> WithOrigins(IEnumerable<string> paths) => paths.Concat(paths.Select(path => FileOrigin.ListOf(dataset, path)));
@@ -166,7 +168,8 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         await new ViewIndex(store).RemoveAsync(marked.Dataset, ct);
         var paths = (await DeltaLogListing.AllAsync(store, marked.Dataset, ct)).Objects.Select(file => file.Path)
             .Except([DeltaPath.Commit(marked.Dataset, marked.Entry)]).ToList();
-        var ordered = paths.Where(path => DeltaPath.Parse(path) is not null).Order(StringComparer.Ordinal).TakeLast(OrderedDeletes).ToList();
+        var ordered = paths.Where(path => DeltaPath.Parse(path) is not null).Order(StringComparer.Ordinal)
+            .TakeLast(OrderedDeletes).ToList();
         if (await ForEachAsync(marked, paths.Except(ordered), DeleteAsync, ct) is not { } shortened) return;
         if (await ForEachAsync(shortened, ordered, DeleteAsync, ct, parallelism: 1) is not { } end) return;
         if (await HoldAsync(end, ct) is { } held) await DeleteAsync(DeltaPath.Commit(held.Dataset, held.Entry));

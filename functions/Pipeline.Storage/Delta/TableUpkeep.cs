@@ -33,7 +33,8 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     {
         // What other programs keep in their logs beyond what is read here would be lost.
         if (!TableRules.IsMaintained(table) || table.IsStaged) return;
-        if (table.Entry - (table.Checkpoint ?? table.Layout.FirstEntry) < CommitsPerCheckpoint && table.LogBytes < BytesPerCheckpoint) return;
+        if (table.Entry - (table.Checkpoint ?? table.Layout.FirstEntry) < CommitsPerCheckpoint && table.LogBytes < BytesPerCheckpoint)
+            return;
         // Files that are not deleted yet stay known: their names tell them from uploads.
         if (!await HasRecentCheckpointAsync(table, ct) && await WriteAsync(table, table.Removed.Values, ct)) await CleanAsync(table, ct);
         log.Forget(table.Dataset);

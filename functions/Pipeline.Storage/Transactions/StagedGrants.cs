@@ -16,7 +16,8 @@ internal sealed record StagedGrant(string Job, AccessStatement Statement, Identi
 internal sealed class StagedGrants(DatasetCatalog catalog)
 {
     /// <summary>Those of a transaction, with the names that their tables have now, and without those of dropped tables.</summary>
-    public static List<StagedGrant> Of(TransactionRecord record) => [.. record.Grants.Select(one => Follow(record, one)).OfType<StagedGrant>()];
+    public static List<StagedGrant> Of(TransactionRecord record) =>
+        [.. record.Grants.Select(one => Follow(record, one)).OfType<StagedGrant>()];
 
     /// <summary>Stages the running statement, unless an earlier attempt has.</summary>
     public async Task AddAsync(AccessStatement statement, CancellationToken ct)
@@ -24,7 +25,8 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
         while (await catalog.Log.Staged.RunningAsync(ct) is var record && record.Grants.All(grant => grant.Job != record.RunningJob))
         {
             var grant = new StagedGrant(record.RunningJob!, statement, await AccessContext.FindUserAsync(ct), record.Commits.Count);
-            TransactionScope.Current!.Keep(await catalog.Log.Transactions.TryWriteAsync(record with { Grants = [.. record.Grants, grant] }, ct));
+            TransactionScope.Current!.Keep(
+                await catalog.Log.Transactions.TryWriteAsync(record with { Grants = [.. record.Grants, grant] }, ct));
         }
     }
 
@@ -60,7 +62,8 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
         foreach (var drop in record.Commits.Skip(grant.Position).Where(commit => commit.Effect == StagedEffect.Drops))
         {
             if (on.Type != SecurableType.Table || !NameScope.Same(drop.Table, on.Name)) continue;
-            if (record.Commits.FirstOrDefault(commit => commit.Job == drop.Job && commit.Origin is not null) is not { } renamed) return null;
+            if (record.Commits.FirstOrDefault(commit => commit.Job == drop.Job && commit.Origin is not null) is not { } renamed)
+                return null;
             on = on with { Name = renamed.Table };
         }
 

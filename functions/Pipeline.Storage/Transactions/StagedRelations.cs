@@ -92,8 +92,9 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
     public Task ReleaseAsync(IEnumerable<StagedTable> tables, CancellationToken ct) =>
         Concurrent.ForEachAsync(tables.Where(table => table.IsReserved), async table =>
         {
+            var scope = table.HasCopiedSettings ? DeletionScope.Copy : DeletionScope.Log;
             if (await _log.FindHeadAsync(table.Name, ct) is { } head && head.Metadata.Id == table.Id
-                && await _deletion.MarkAsync(table.Name, head, DeletionScope.Log, ct) is { } marked)
+                && await _deletion.MarkAsync(table.Name, head, scope, ct) is { } marked)
                 await _deletion.RemoveAsync(marked, ct);
         }, ct);
 

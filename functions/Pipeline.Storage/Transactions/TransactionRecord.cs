@@ -29,6 +29,9 @@ internal sealed record StagedTable(string Name, string Id, long Version, string?
     /// <summary>Whether the name had no table, so that the version is one of the <see cref="NameReservations"/>.</summary>
     public bool IsReserved { get; init; }
 
+    /// <summary>Whether a rename has copied settings to the name, which a rollback must delete.</summary>
+    public bool HasCopiedSettings { get; init; }
+
     /// <summary>The ETag of the view that had a reserved name; null for none.</summary>
     public string? View { get; init; }
 }

@@ -55,7 +55,8 @@ public sealed class IsolationTests(SharedCluster shared) : IClassFixture<SharedC
     public async Task SerializableTransactions_ThatEachWriteWhatTheOtherHasRead_DoNotBothCommit()
     {
         var (early, late) = (Serializable(), Serializable());
-        await early.RunAsync("create table day as select 1 n", "create table night as select 1 n", "begin", "from night", "delete from day");
+        await early.RunAsync(
+            "create table day as select 1 n", "create table night as select 1 n", "begin", "from night", "delete from day");
         await late.RunAsync("begin", "from day", "delete from night");
 
         await early.RunAsync("commit");

@@ -1,5 +1,6 @@
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Commits;
 
@@ -84,6 +85,25 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
     }
 
     [Fact]
+    public async Task Rename_ThatLosesAConflict_LeavesNoRetentionOnTheNewName()
+    {
+        const string Rename = "alter table visits rename to stays";
+        await _sql.RunAsync("create table visits as select now() seen");
+        await _sql.SendAsync(HttpMethod.Put, "datasets/visits/retention", """{ "column": "seen", "keep": "30d" }""");
+        using var held = _cluster.Storage.Hold(sent => sent is { IsChange: true, Path: $"datasets/stays/{DatasetRetention.FileName}" });
+        var renaming = new ClusterSession(_cluster).FailAsync(Rename);
+        await held.Sent;
+
+        await _sql.RunAsync("insert into visits values (now())");
+        held.Release();
+
+        Assert.Equal(ErrorCodes.WriteConflict, await renaming);
+        Assert.Empty(await StoredData.PathsAsync(_cluster.Storage.Objects, "stays/"));
+        Assert.Equal("2", await _sql.RunAsync(Rename, "select count(*) from stays"));
+        Assert.Contains($"stays/{DatasetRetention.FileName}", PathsOf("stays"));
+    }
+
+    [Fact]
     public async Task DeltaTable_CopiedOverAVacantLog_IsReported_AndOpensAfterTheRemedy()
     {
         await _sql.RunAsync("create table saved as select 1 n", "create table lost as select 2 n", "drop table lost");
@@ -109,7 +129,8 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         await ExpireAsync(days: 6);
         Assert.NotEmpty(PathsOf("old"));
         using var held = _cluster.Storage.Hold(request => request.IsChange && DeltaPath.Parse(request.Path) is not null);
-        var creating = host.Get<TableCommitter>().CommitAsync("old", _ => new TableChange("WRITE") { Columns = [new("n", "INTEGER")] }, default);
+        var creating = host.Get<TableCommitter>()
+            .CommitAsync("old", _ => new TableChange("WRITE") { Columns = [new("n", "INTEGER")] }, default);
         await held.Sent;
 
         await ExpireAsync(days: 2);

@@ -88,7 +88,8 @@ public sealed class StagingTests(SharedCluster shared) : IClassFixture<SharedClu
         await _one.RunAsync("create table notes as select 1 n", "revoke all on notes from public");
 
         await _one.RunAsync(
-            "begin", "alter table notes rename to aside", "create table copied as from aside", "alter table aside rename to notes", "commit");
+            "begin", "alter table notes rename to aside", "create table copied as from aside",
+            "alter table aside rename to notes", "commit");
 
         await AssertIsClosedAsync("copied");
     }

@@ -51,7 +51,7 @@ internal sealed class ClusterHost(TestCluster cluster) : IAsyncDisposable
 
     public T Get<T>() where T : notnull => Services.GetRequiredService<T>();
 
-    /// <summary>Sends a request to a route below <c>api</c>, by default as an operator. A killed host gives 502, as behind a proxy.</summary>
+    /// <summary>Sends a request to a route below <c>api</c>, by default as an operator. A killed host gives 502.</summary>
     public async Task<HostResponse> SendAsync(HttpMethod method, string route, string? body = null, string? key = null)
     {
         using var request = new HttpRequestMessage(method, $"api/{route}") { Content = body is null ? null : new StringContent(body) };

@@ -10,7 +10,7 @@ internal record Step(string Sql, Func<ModelState, Effect?> Plan);
 /// <summary>A query, with its rows in a state.</summary>
 internal sealed record QueryStep(string Sql, Func<ModelState, string?> Rows) : Step(Sql, seen => Rows(seen) is null ? null : now => now);
 
-/// <summary>Makes steps. Each new row has an id of its own, which starts with <see cref="Secret"/> if it comes from a closed table.</summary>
+/// <summary>Makes steps. Each new row has an id of its own, and that of a closed row starts with <see cref="Secret"/>.</summary>
 /// <param name="lake">The folder of the connection <c>lake</c>.</param>
 internal sealed class Steps(string lake)
 {
@@ -132,7 +132,8 @@ internal sealed class Steps(string lake)
     // It changes the rows that it has seen, which must still be the same at its commit.
     private static Step Rewrite(
         string sql, string name, Func<int, bool> matches,
-        Func<ImmutableDictionary<string, int>, List<KeyValuePair<string, int>>, ImmutableDictionary<string, int>> change) => new(sql, seen =>
+        Func<ImmutableDictionary<string, int>, List<KeyValuePair<string, int>>, ImmutableDictionary<string, int>> change) =>
+        new(sql, seen =>
         {
             if (seen[name] is not ModelTable table) return null;
             var matched = table.Rows.Where(row => matches(row.Value)).ToList();

@@ -203,7 +203,8 @@ public sealed class TableDeletionTests : IDisposable
 
     // Only the log of another program's table goes with it.
     private static Task<DeltaSnapshot?> CreateForeignAsync(DatasetBed bed) => bed.Listing.Log.TryCommitAsync("d", null, "CREATE TABLE",
-        [new() { Protocol = new() }, new() { MetaData = new() { Id = $"{Guid.NewGuid()}", SchemaString = DeltaSchema.Write([]) } }], default);
+        [new() { Protocol = new() }, new() { MetaData = new() { Id = $"{Guid.NewGuid()}", SchemaString = DeltaSchema.Write([]) } }],
+        default);
 
     private static async Task MakeAgainAsync(DatasetBed bed)
     {
