@@ -1,4 +1,3 @@
-using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
 

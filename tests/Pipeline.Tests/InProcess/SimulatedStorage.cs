@@ -50,7 +50,7 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
 
     private readonly Random _random = new(seed);
     private readonly ConcurrentQueue<StorageRequest> _served = new();
-    private HeldRequest? _held;
+    private Func<StorageRequest, Task> _pass = _ => Task.CompletedTask;
     private int _inFlight;
 
     /// <summary>The objects, for a test's own requests.</summary>
@@ -67,7 +67,12 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
     public bool IsIdle => Volatile.Read(ref _inFlight) == 0;
 
     /// <summary>Holds one request, after so many that match have passed.</summary>
-    public HeldRequest Hold(Func<StorageRequest, bool> matches, int skipped = 0) => _held = new HeldRequest(matches, skipped);
+    public HeldRequest Hold(Func<StorageRequest, bool> matches, int skipped = 0)
+    {
+        var held = new HeldRequest(matches, skipped);
+        _pass = held.PassAsync;
+        return held;
+    }
 
     /// <summary>The requests that it has served since the last call, in their order.</summary>
     public List<StorageRequest> TakeRequests()
@@ -82,7 +87,7 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
         Interlocked.Increment(ref _inFlight);
         try
         {
-            await (_held?.PassAsync(request) ?? Task.CompletedTask);
+            await _pass(request);
             if (Draw() < Faults.Delayed) await Task.Delay(TimeSpan.FromMilliseconds(Draw() * MaxDelayMilliseconds));
             if (Draw() < Faults.Failed) throw new StorageException($"503 for {request}") { IsUnavailable = true, MayHeal = true };
             if (request.IsChange && Draw() < Faults.Repeated) await apply();

@@ -278,8 +278,8 @@ public sealed class DatasetWriterTests : IDisposable
             if (step == 1) await remover.RemoveAsync("d", s_ct);
             Assert.Empty(await _bed.Catalog.ListAsync(s_ct));
 
-            // Who deletes may still be alive.
-            if (killed && step > 2)
+            // Who deletes may still be alive. Its last step, which deletes an earlier start marker, comes when the name is free.
+            if (killed && step > 2 && (await StoredData.PathsAsync(_bed.Store)).Count > 0)
                 Assert.True((await Assert.ThrowsAnyAsync<StorageException>(
                     () => _bed.Tables.CommitAsync("d", _ => (TableChange?)null, s_ct))).MayHeal);
             _time.Advance(TimeSpan.FromMinutes(1));

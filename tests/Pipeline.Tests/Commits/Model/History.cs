@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
 
