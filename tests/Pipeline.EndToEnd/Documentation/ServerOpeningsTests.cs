@@ -61,7 +61,9 @@ public sealed partial class ServerOpeningsTests
         await using var newcomer = new Newcomer();
         newcomer.Prepare();
         var commands = ShellCommand.In(Documents.Blocks.First(block => block.File == Page));
-        var setup = $"export MPICH_CC=cc PATH=\"{programs}:$PATH\" PIPELINE_TEST_PATH=\"{programs}:$PIPELINE_TEST_PATH\"";
+        // conda's mpicc does not record where its library is.
+        var setup = $"export MPICH_CC=cc LD_RUN_PATH=\"{programs}/../lib\" "
+            + $"PATH=\"{programs}:$PATH\" PIPELINE_TEST_PATH=\"{programs}:$PIPELINE_TEST_PATH\"";
         var steps = commands.SkipLast(1).Select(command => $"{command.Text} >&2").Prepend(setup).Append(commands[^1].Text);
 
         var outcome = await newcomer.RunAsync(string.Join(" && ", steps));
