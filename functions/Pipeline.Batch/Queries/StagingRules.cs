@@ -37,12 +37,20 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
 
     /// <summary>A name that the transaction has changed, and that a statement which is not staged needs; null for none.</summary>
     public string? FindObstacle(BatchSpec spec, DataUse use) =>
-        record.Tables.Select(table => table.Name).FirstOrDefault(name => spec.Statement switch
+        ChangedNames(spec).FirstOrDefault(name => spec.Statement switch
         {
             AccessStatement access => NameScope.Same(access.On.Name, name),
             SchemaStatement { Operation: SchemaStatement.Drop } drop => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", drop.Schema),
             _ => use.InputDatasets.Concat(use.OutputDatasets).Contains(name),
         });
+
+    // A table that is renamed at once would take along the grants that the transaction revokes.
+    private IEnumerable<string> ChangedNames(BatchSpec spec)
+    {
+        var granted = StagedGrants.Of(record).Select(grant => grant.Statement.On)
+            .Where(on => on.Type == SecurableType.Table && spec.Statement is CatalogStatement { Renames: true });
+        return record.Tables.Select(table => table.Name).Concat(granted.Select(on => on.Name));
+    }
 
     // A stream starts and stops at once.
     private async Task<bool> ConcernsStreamAsync(WriteStatement statement, string name, DataUse use, CancellationToken ct)

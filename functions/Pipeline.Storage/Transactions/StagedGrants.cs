@@ -7,7 +7,11 @@ namespace Pipeline.Storage;
 /// <param name="Statement">The statement.</param>
 /// <param name="User">Who has run it; null for the app.</param>
 /// <param name="Position">How many commits the transaction had staged before it.</param>
-internal sealed record StagedGrant(string Job, AccessStatement Statement, Identity? User, int Position);
+internal sealed record StagedGrant(string Job, AccessStatement Statement, Identity? User, int Position)
+{
+    /// <summary>The id of its table, if the transaction had not changed that; otherwise null.</summary>
+    public string? TableId { get; init; }
+}
 
 /// <summary>
 /// Stages GRANT, REVOKE and ALTER … OWNER TO. The grants are stored apart from the logs, so they cannot change at the same moment. What
@@ -17,37 +21,53 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
 {
     /// <summary>Those of a transaction, with the names that their tables have now, and without those of dropped tables.</summary>
     public static List<StagedGrant> Of(TransactionRecord record) =>
-        [.. record.Grants.Select(one => Follow(record, one)).OfType<StagedGrant>()];
+        [.. record.Grants.Select(one => Follow(record, one).Current).OfType<StagedGrant>()];
 
     /// <summary>Stages the running statement, unless an earlier attempt has.</summary>
     public async Task AddAsync(AccessStatement statement, CancellationToken ct)
     {
         while (await catalog.Log.Staged.RunningAsync(ct) is var record && record.Grants.All(grant => grant.Job != record.RunningJob))
         {
-            var grant = new StagedGrant(record.RunningJob!, statement, await AccessContext.FindUserAsync(ct), record.Commits.Count);
+            var grant = new StagedGrant(record.RunningJob!, statement, await AccessContext.FindUserAsync(ct), record.Commits.Count)
+            {
+                TableId = (await FindUnchangedAsync(record, statement.On, ct))?.Metadata.Id,
+            };
             TransactionScope.Current!.Keep(
                 await catalog.Log.Transactions.TryWriteAsync(record with { Grants = [.. record.Grants, grant] }, ct));
         }
     }
 
     /// <summary>Takes away the rights that the statements take away.</summary>
+    /// <exception cref="StorageException">Another session has dropped or renamed one of their tables.</exception>
     public async Task RestrictAsync(TransactionRecord record, List<string> warnings, CancellationToken ct)
     {
-        using var scope = TransactionScope.Enter(record);
-        foreach (var grant in Of(record).Where(_ => record.Tables.Count > 0))
-            warnings.AddRange(await catalog.Access.RestrictAsync(grant.Statement, $"{grant.Job}~restrict", ct));
+        foreach (var grant in record.Grants.Where(grant => grant.TableId is not null))
+        {
+            var name = grant.Statement.On.Name;
+            if ((await catalog.Log.FindAsync(name, ct))?.Metadata.Id != grant.TableId) throw TransactionStore.Conflict(name);
+        }
+
+        // Users who revoke their own rights still need them for the statements before.
+        foreach (var grant in record.Grants.Where(grant => grant.Statement.Operation != AccessStatement.Revoke || !NamesItsUser(grant)))
+        {
+            // Grants stay with a name, for its next table and for an UNDROP.
+            var (former, current) = Follow(record, grant);
+            foreach (var statement in former.Append(current?.Statement).OfType<AccessStatement>())
+                warnings.AddRange(await RestrictAsync(record, statement, grant.Job, ct));
+        }
     }
 
     /// <summary>Runs the statements of a transaction whose tables are published. Each has its effect once.</summary>
     public async Task ApplyAsync(TransactionRecord record, List<string> warnings, CancellationToken ct)
     {
-        foreach (var (job, statement, user, _) in Of(record))
+        foreach (var grant in Of(record))
         {
+            var (job, statement, user, _) = grant;
             using var asUser = AccessContext.Enter(_ => Task.FromResult(user));
             try
             {
                 var notices = await catalog.Access.RunAsync(statement, job, ct);
-                if (statement.Operation != AccessStatement.Revoke || record.Tables.Count == 0) warnings.AddRange(notices);
+                if (statement.Operation != AccessStatement.Revoke || NamesItsUser(grant)) warnings.AddRange(notices);
             }
             catch (StorageException e) when (!e.MayHeal && !e.IsOutage)
             {
@@ -56,17 +76,36 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
         }
     }
 
-    private static StagedGrant? Follow(TransactionRecord record, StagedGrant grant)
+    private static bool NamesItsUser(StagedGrant grant) => grant.User is { IsOperator: false } user
+        && grant.Statement.Principals.Any(name => user.ActsAs(name) || user.ActsAs($"user:{name}") || user.ActsAs($"group:{name}"));
+
+    // The statement under each name that its table has lost since, and under its present one unless it was dropped.
+    private static (List<AccessStatement> Former, StagedGrant? Current) Follow(TransactionRecord record, StagedGrant grant)
     {
-        var on = grant.Statement.On;
+        var (former, statement) = (new List<AccessStatement>(), grant.Statement);
         foreach (var drop in record.Commits.Skip(grant.Position).Where(commit => commit.Effect == StagedEffect.Drops))
         {
-            if (on.Type != SecurableType.Table || !NameScope.Same(drop.Table, on.Name)) continue;
+            if (statement.On.Type != SecurableType.Table || !NameScope.Same(drop.Table, statement.On.Name)) continue;
+            former.Add(statement);
             if (record.Commits.FirstOrDefault(commit => commit.Job == drop.Job && commit.Origin is not null) is not { } renamed)
-                return null;
-            on = on with { Name = renamed.Table };
+                return (former, null);
+            statement = statement with { On = statement.On with { Name = renamed.Table } };
         }
 
-        return grant with { Statement = grant.Statement with { On = on } };
+        return (former, grant with { Statement = statement });
     }
+
+    private async Task<IReadOnlyList<string>> RestrictAsync(
+        TransactionRecord record, AccessStatement statement, string job, CancellationToken ct)
+    {
+        var name = statement.On.Name;
+        var endsFree = statement.On.Type == SecurableType.Table && record.DefinitionOf(name)?.Effect == StagedEffect.Drops;
+        if (endsFree && record.Find(name) is { IsReserved: true, View: null }) return [];
+        // What the transaction drops can be found only outside it.
+        using var scope = endsFree ? null : TransactionScope.Enter(record);
+        return await catalog.Access.RestrictAsync(statement, $"{job}~{name}", ct);
+    }
+
+    private async Task<DeltaSnapshot?> FindUnchangedAsync(TransactionRecord record, Securable on, CancellationToken ct) =>
+        on.Type == SecurableType.Table && record.Find(on.Name) is null ? await catalog.Log.FindAsync(on.Name, ct) : null;
 }

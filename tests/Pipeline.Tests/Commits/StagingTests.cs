@@ -66,6 +66,42 @@ public sealed class StagingTests(SharedCluster shared) : IClassFixture<SharedClu
         Assert.Equal("1 2", await shared.Analyst.RunAsync("from fees"));
     }
 
+    [Theory]
+    [InlineData("rebuilt", "drop table rebuilt; create table rebuilt as select 2 n; commit")]
+    [InlineData("swapped", "alter table swapped rename to swapped_old; create table swapped as select 2 n; commit")]
+    [InlineData("undone", "drop table undone; commit; undrop table undone")]
+    public async Task Revoke_BeforeItsTableLosesTheName_AppliesToTheNextTableOfThatName(string table, string then)
+    {
+        await _one.RunAsync($"create table {table} as select 1 n", $"grant select on {table} to analyst");
+
+        await _one.RunAsync(["begin", $"revoke all on {table} from analyst", .. then.Split("; ")]);
+
+        await AssertIsClosedAsync(table);
+    }
+
+    [Fact]
+    public async Task Revoke_WhoseTableAnotherSessionRenames_DoesNotReportSuccess()
+    {
+        await _one.RunAsync("create table moving as select 1 n", "begin", "revoke all on moving from public");
+
+        await _other.RunAsync("alter table moving rename to moved");
+
+        Assert.Equal(ErrorCodes.WriteConflict, await _one.FailAsync("commit"));
+    }
+
+    [Fact]
+    public async Task Handover_InWhichAUserRevokesTheirOwnRights_GivesThemToTheOther()
+    {
+        var deputy = new ClusterSession(_cluster, await _cluster.AddUserAsync("deputy", "submitter"));
+        await _one.RunAsync("create table keys as select 1 n", "grant all on keys to deputy");
+
+        await deputy.RunAsync("begin", "grant all on keys to analyst", "revoke all on keys from deputy", "commit");
+
+        _cluster.ExpireCaches();
+        Assert.Equal("1", await shared.Analyst.RunAsync("from keys"));
+        Assert.IsType<Reply.Failed>(await deputy.TryAsync("from keys"));
+    }
+
     [Fact]
     public async Task Table_ThatItsTransactionCloses_IsClosedWhenItAppears()
     {
