@@ -28,6 +28,9 @@ public sealed record DatasetView(
     /// <summary>Its comment; null if it has none.</summary>
     public string? Comment { get; init; }
 
+    /// <summary>The number by which other Delta engines know its version; null if that is the same.</summary>
+    public long? DeltaVersion { get; init; }
+
     /// <summary>Its keys and checks, each as its name and its SQL; null if it has none, and in a list.</summary>
     public IReadOnlyList<string>? Constraints { get; init; }
 

@@ -68,6 +68,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         {
             ClusterColumns = dataset.ClusterColumns.Count > 0 ? dataset.ClusterColumns : null,
             Schema = await Schemas.SchemaOfAsync(name, ct),
+            DeltaVersion = table is { Layout.Offset: not 0 } ? table.Entry : null,
             Comment = table?.Metadata.Description,
             Constraints = constraints.Count > 0 ? constraints : null,
         };

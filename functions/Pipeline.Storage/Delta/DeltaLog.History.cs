@@ -21,7 +21,8 @@ internal sealed partial class DeltaLog
             : $"version {number} is no longer retained";
         if (number >= first && number < latest.Version && !log.Any(f => f.File.Version == number))
             throw new DeltaException(latest.Dataset, $"version {number} is missing from its log", "Restore its commit from a backup.");
-        return number >= first && number < latest.Version && await LoadAsync(() => LoadVersionAsync(latest, number, ct)) is { } found
+        return number >= first && number < latest.Version
+            && await LoadAsync(latest.Dataset, () => LoadVersionAsync(latest, number, ct)) is { } found
             && found.Version == number
             ? found
             : throw new DeltaException(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");

@@ -92,7 +92,7 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
             // What came after it was erased meanwhile: a checkpoint has it all.
         }
 
-        return await LoadAsync(() => LoadLatestAsync(dataset, ct));
+        return await LoadAsync(dataset, () => LoadLatestAsync(dataset, ct));
     }
 
     /// <summary>Whether a dataset is still the table that was seen, and not deleted since, or made again under its name.</summary>
@@ -224,7 +224,7 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
     public static DateTimeOffset? TimeOf(IEnumerable<DeltaAction> actions) =>
         actions.Select(a => a.CommitInfo?.Timestamp).FirstOrDefault(t => t is not null) is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
 
-    private static async Task<DeltaSnapshot?> LoadAsync(Func<Task<DeltaSnapshot?>> load)
+    private static async Task<DeltaSnapshot?> LoadAsync(string dataset, Func<Task<DeltaSnapshot?>> load)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -235,6 +235,11 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
             catch (Exception e) when (attempt < Attempts && (e is ObjectNotFoundException or DeltaException { InnerException: ObjectNotFoundException }))
             {
                 // The log was cleaned up while it was read: look again.
+            }
+            catch (ObjectNotFoundException e)
+            {
+                throw new DeltaException(dataset, "its log has an erased entry, but not the checkpoint or the start marker that follows it",
+                    "If its upload was interrupted, delete the dataset and upload the whole folder again.", e);
             }
         }
     }

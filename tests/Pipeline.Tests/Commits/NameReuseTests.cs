@@ -122,6 +122,18 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
     }
 
     [Fact]
+    public async Task Log_WhoseCopyEndsWithinItsEmptiedEntries_BreaksNoList_AndCanBeDeleted()
+    {
+        await _sql.RunAsync("create table whole as select 1 n", "drop table whole");
+        await WriteAsync(DeltaPath.Commit("half", 0), await ReadAsync(DeltaPath.Commit("whole", 0)));
+
+        Assert.Contains("half", await _sql.RunAsync("show tables"), StringComparison.Ordinal);
+        await _sql.SendAsync(HttpMethod.Delete, "datasets/half");
+
+        Assert.Empty(PathsOf("half"));
+    }
+
+    [Fact]
     public async Task VacantLog_IsRemovedAfterTheRetention_AndACreateThatIsLateForThatStartsOver()
     {
         await _sql.RunAsync("create table old as select 1 n", "drop table old");

@@ -199,7 +199,8 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     private async Task CheckHistoryAsync(LocalDataset local, DatasetUpload upload, CancellationToken cancellationToken)
     {
         if (!local.Files.Any(file => file.IsLog)) return;
-        var stored = (await FindAsync(upload.Dataset, cancellationToken))?.Version;
+        var dataset = await FindAsync(upload.Dataset, cancellationToken);
+        var stored = dataset?.DeltaVersion ?? dataset?.Version;
         var commits = local.Files.Where(file => DeltaPath.Parse($"/{file.Path}") is { IsCheckpoint: false } log && log.Version <= stored);
         if (commits.MaxBy(file => file.Path, StringComparer.Ordinal) is { } last)
             await client.SendFileAsync(upload, last.Path, last.FullPath, _ => { }, cancellationToken);
