@@ -71,7 +71,7 @@ public sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKin
         var read = engine.Read(spec);
         if (read.Source.File is { } file && await store.FindAsync(DatasetFolders.Container, file, cancellationToken) is null)
             throw new SpecException("/input/file", $"There is no file '{file}' in the container '{DatasetFolders.Container}'. Upload it first.");
-        if (read.Source.Dataset is { } dataset && !await store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken).AnyAsync(cancellationToken))
+        if (read.Source.Dataset is { } dataset && !(await RelationProbe.ReadAsync(store, dataset, cancellationToken)).HasObjects)
             throw new SpecException("/input/dataset", $"There is no dataset '{dataset}'. Upload it first.");
         return read;
     }

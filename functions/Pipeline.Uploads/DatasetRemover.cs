@@ -40,7 +40,8 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
     internal async Task<bool> HasMoreAsync(string dataset, int count, CancellationToken cancellationToken)
     {
         ObjectName.CheckSegment(dataset);
-        return await store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken).Skip(count).AnyAsync(cancellationToken);
+        return await store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken).Skip(count).AnyAsync(cancellationToken)
+            && (await RelationProbe.ReadAsync(store, dataset, cancellationToken)).HasObjects;
     }
 
     /// <summary>Deletes a file. Of a dataset with versions it leaves the latest one, and goes when no version needs it any more.</summary>

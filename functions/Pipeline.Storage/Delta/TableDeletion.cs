@@ -83,7 +83,9 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     {
         TransactionScope.Leave();
         await EnsureIsOverAsync(marked, ct);
-        if (await MarkAsync(marked.Dataset, marked, ScopeOf(marked), ct) is { } mine) await RemoveAsync(mine, ct);
+        var holder = NameReservations.HolderOf(marked) is { } id ? await _log.Transactions.FindAsync(id, ct) : null;
+        var scope = holder?.Find(marked.Dataset) is { HasCopiedSettings: true } ? DeletionScope.Copy : ScopeOf(marked);
+        if (await MarkAsync(marked.Dataset, marked, scope, ct) is { } mine) await RemoveAsync(mine, ct);
     }
 
     /// <summary>Says that a dataset is being deleted: from now on nobody sees it.</summary>
@@ -165,7 +167,9 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     // The mark that hides all goes last.
     private async Task RemoveLogAsync(DeltaSnapshot marked, CancellationToken ct)
     {
-        await new ViewIndex(store).RemoveAsync(marked.Dataset, ct);
+        var keepsView = ScopeOf(marked) != DeletionScope.Folder
+            && await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(marked.Dataset), ct) is not null;
+        if (!keepsView) await new ViewIndex(store).RemoveAsync(marked.Dataset, ct);
         var paths = (await DeltaLogListing.AllAsync(store, marked.Dataset, ct)).Objects.Select(file => file.Path)
             .Except([DeltaPath.Commit(marked.Dataset, marked.Entry)]).ToList();
         var ordered = paths.Where(path => DeltaPath.Parse(path) is not null).Order(StringComparer.Ordinal)

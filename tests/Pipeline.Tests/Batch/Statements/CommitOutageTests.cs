@@ -13,7 +13,7 @@ public sealed class CommitOutageTests
     [LongData("create materialized view m as from t", "m/_delta_log/")]
     [LongData("create view v as from t", "v/_view.json")]
     [LongData("alter table t add column more int", "t/_delta_log/")]
-    [LongData("alter table t rename to u", "t/_delta_log/")]
+    [LongData("alter table t rename to u", "t/_delta_log/00000000000000000003.json")]
     [LongData("optimize t", "t/_delta_log/")]
     [LongData("drop table t", "t/_delta_log/")]
     [LongData("select 3 as id", "t/_delta_log/")]
