@@ -113,6 +113,7 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
             |---|---|
             | [`BEGIN`, `COMMIT`, `ROLLBACK`](transactions.md#examples) | Makes several changes take effect together, or not at all. |
             | [`SAVEPOINT s`, `ROLLBACK TO s`](transactions.md#syntax) | Undoes a part of a transaction. |
+            | [`LOCK TABLE t`, `SELECT … FOR UPDATE`](transactions.md#locks) | Fails the transaction if others change the table. |
             | [`SET search_path = sales`](create-schema.md#syntax) | Sets the default schemas of a script, a prompt or a connection. |
             | [`EXPLAIN SELECT * FROM t`](show.md#syntax) | Returns the plan of a statement. It cannot be a job's query. |
             | [`SHOW TABLES`](show.md#syntax) | Lists the tables and views. It cannot be a job's query either. |
