@@ -17,16 +17,14 @@ internal sealed record StoreRequest(string Verb, string Path, long Start, long E
 /// <summary>A store without local files that records its requests, as Blob storage would get them.</summary>
 internal sealed class RemoteStore : IObjectStore, IFolderStore
 {
-    private static readonly TimeSpan s_latency = TimeSpan.FromMilliseconds(15);
-
     private readonly ConcurrentQueue<StoreRequest> _requests = new();
     private long _events;
 
     /// <summary>The objects, for requests that are not recorded.</summary>
     public MemoryStore Objects { get; } = new();
 
-    /// <summary>Whether requests take some time, so that those which do not wait for each other overlap.</summary>
-    public bool IsSlow { get; set; }
+    /// <summary>How long a request takes, so that those which do not wait for each other overlap.</summary>
+    public TimeSpan Latency { get; set; }
 
     /// <summary>The greatest number of some requests that ran one after another.</summary>
     public static int InSequence(IEnumerable<StoreRequest> requests)
@@ -84,7 +82,7 @@ internal sealed class RemoteStore : IObjectStore, IFolderStore
         T? response = default;
         try
         {
-            if (IsSlow) await Task.Delay(s_latency);
+            await Task.Delay(Latency);
             return response = await send();
         }
         finally

@@ -14,6 +14,8 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     private const int Tables = 1_000;
     private const int Commits = 10_000;
 
+    private static readonly TimeSpan s_latency = TimeSpan.FromMilliseconds(15);
+
     // A # stands for a number that is new in each run. SQL is in lower case.
     private static readonly Budget[] s_ofOneTable =
     [
@@ -179,10 +181,16 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     {
         await RunAsync();
         await RunAsync();
-        _app.Store.IsSlow = budget.InSequence is not null;
+        _app.Store.Latency = budget.InSequence is null ? TimeSpan.Zero : s_latency;
         var requests = await RunAsync();
-        for (var run = 1; run < MaxRuns && RemoteStore.InSequence(requests) > budget.InSequence; run++) requests = await RunAsync();
-        _app.Store.IsSlow = false;
+        for (var run = 1; run < MaxRuns && RemoteStore.InSequence(requests) > budget.InSequence; run++)
+        {
+            // On a busy machine, the computation before a concurrent request can outlast the others.
+            _app.Store.Latency += 2 * s_latency;
+            requests = await RunAsync();
+        }
+
+        _app.Store.Latency = TimeSpan.Zero;
 
         var inSequence = RemoteStore.InSequence(requests);
         output.WriteLine($"{requests.Count,5} requests{(budget.InSequence is null ? "" : $", {inSequence} in sequence")}: {budget.Line}");
