@@ -7,7 +7,30 @@ namespace Pipeline.Tests.Commits;
 [Trait("Tier", "Full")]
 public sealed class StatementPairTests
 {
+    // All pairs, and their reads too.
+    private static readonly bool s_isExhaustive = Environment.GetEnvironmentVariable("PIPELINE_PAIRS") == "all";
+
     public static TheoryData<int> Seeds => TestTier.Seeds(8, gate: 1);
+
+    public static TheoryData<string, string> Pairs()
+    {
+        if (!s_isExhaustive)
+        {
+            return new()
+            {
+                { "rename", "rename" }, { "rename", "create" }, { "rename", "recreate" }, { "undrop", "rotate" }, { "undrop", "replace" },
+                { "recreate", "recreate" }, { "swap", "insert" }, { "transfer", "rename" }, { "create", "copy" }, { "optimize", "rotate" },
+            };
+        }
+
+        var all = new TheoryData<string, string>();
+        foreach (var slow in Workloads.Main.Keys)
+        {
+            foreach (var other in Workloads.Main.Keys) all.Add(slow, other);
+        }
+
+        return all;
+    }
 
     [Theory]
     [InlineData("insert", "rename", "PUT datasets/a.*/_delta_log/")]
@@ -46,6 +69,22 @@ public sealed class StatementPairTests
 
             bool MayHold(StorageRequest request) => request.IsOfDatasets && request.IsChange != holdsReads;
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(Pairs))]
+    [Trait("Tier", "Long")]
+    public async Task Workload_WithEachChangeLate_EndsAsTheModelAllows(string slow, string other)
+    {
+        await using var cluster = await TestCluster.StartAsync(TestTier.Seed(1), hosts: 2);
+        var history = await History.StartAsync(cluster, $"Seed {TestTier.Seed(1)}");
+        var skipped = 0;
+
+        while (await RunPairAsync(cluster, history, slow, other, MayHold, skipped)) skipped++;
+
+        Assert.NotEqual(0, skipped);
+
+        static bool MayHold(StorageRequest request) => request.IsOfDatasets && (request.IsChange || s_isExhaustive);
     }
 
     // Returns false if the slow workload has ended without such a request.
