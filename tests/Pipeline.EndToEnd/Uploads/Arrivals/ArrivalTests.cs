@@ -72,7 +72,10 @@ public sealed class ArrivalTests
         Assert.Equal(Enumerable.Range(0, 2 * names.Length).Select(id => (long)id), await app.IdsAsync("t"));
         Assert.Equal(JobStatus.Completed, Assert.Single(await app.JobsAsync("odd")).Status);
         await app.SendAsync(HttpMethod.Delete, "api/datasets/t");
-        Assert.Empty(await app.Blobs.ListAsync("datasets", "t/", default).ToListAsync());
+
+        // The emptied log stays, so that no number in it is used again.
+        var left = await app.Blobs.ListAsync("datasets", "t/", default).ToListAsync();
+        Assert.All(left, blob => Assert.StartsWith("t/_delta_log/", blob.Path, StringComparison.Ordinal));
     }
 
     [Fact]
