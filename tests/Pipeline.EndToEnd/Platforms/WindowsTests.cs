@@ -31,6 +31,8 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         var folder = Directory.CreateDirectory(_folder["reports [2024]"]).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "sales.csv"), "city,n\r\nParis,1\r\nparis,2\r\nAcme Inc.,3\r\nAcme Inc,4\r\n");
         await File.WriteAllTextAsync(Path.Combine(folder, "script.sql"), $"""
+            create table "T" as select 1 n;
+            drop table "T";
             create table t partitioned by (city) as from 'sales.csv';
             merge into t using (values ('paris', 20), ('PARIS', 30)) s(city, n) using (city)
                 when matched then update when not matched then insert;
