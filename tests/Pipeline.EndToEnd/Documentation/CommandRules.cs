@@ -11,6 +11,7 @@ internal static partial class CommandRules
     private static readonly string[] s_foreign =
     [
         "azd", "az", "azcopy", "func", "docker", "kubectl", "npx", "npm", "git", "cd", "cp", "printf", "curl", "eval", "export", "mpicc",
+        "jq",
         "pip",
         "psql",
     ];
