@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Threading.Channels;
 using Microsoft.Playwright;
 using Pipeline.Grid;
 using Pipeline.Grid.State;
@@ -181,19 +182,36 @@ public sealed class ViewTests(DashboardSite site)
         await tab.SeesAsync("Throughput");
         var browser = await tab.Context.NewCDPSessionAsync(tab.Page);
         await browser.SendAsync("Performance.enable");
-        await LookAsync(tab, 5);
+        var states = StateResponses(tab);
+        await LookAsync(tab, states, 5);
         var before = await ElementsAsync(browser);
 
-        await LookAsync(tab, 60);
+        await LookAsync(tab, states, 60);
 
         // Three charts of some forty elements are drawn anew at each look.
         Assert.InRange(await ElementsAsync(browser), 1, before + 1_000);
     }
 
-    private static async Task LookAsync(DashboardPage tab, int times)
+    // One handler for all responses: Playwright removes a wait's handler on another thread, which can drop that of the next wait.
+    private static ChannelReader<IResponse> StateResponses(DashboardPage tab)
+    {
+        var responses = Channel.CreateUnbounded<IResponse>();
+        tab.Page.Response += (_, response) =>
+        {
+            if (response.Url.EndsWith("/state", StringComparison.Ordinal))
+                responses.Writer.TryWrite(response);
+        };
+        return responses.Reader;
+    }
+
+    private static async Task LookAsync(DashboardPage tab, ChannelReader<IResponse> states, int times)
     {
         for (var i = 0; i < times; i++)
-            await tab.Page.RunAndWaitForResponseAsync(() => tab.Page.Clock.RunForAsync(1_000), response => response.Url.EndsWith("/state", StringComparison.Ordinal));
+        {
+            await tab.Page.Clock.RunForAsync(1_000);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            await states.ReadAsync(timeout.Token);
+        }
     }
 
     // All that the browser holds for the page, whether it is shown or not.
