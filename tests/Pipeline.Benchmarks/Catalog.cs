@@ -39,6 +39,7 @@ internal static class Catalog
         new RemoteBenchmark(),
         new SortBenchmark(),
         new LiveBenchmark(),
+        new AggregatesBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

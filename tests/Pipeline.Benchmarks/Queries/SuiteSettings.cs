@@ -35,7 +35,8 @@ internal sealed record SuiteSettings(QuerySuite Suite, string? TaskSize, int Rou
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
-    private static int? Integer(string name, int min) => Variable(name) switch
+    /// <summary>The value of an environment variable; null if it is not set.</summary>
+    public static int? Integer(string name, int min) => Variable(name) switch
     {
         null => null,
         var text when int.TryParse(text, CultureInfo.InvariantCulture, out var value) && value >= min => value,

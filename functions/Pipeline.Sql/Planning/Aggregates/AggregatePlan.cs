@@ -52,6 +52,9 @@ internal sealed class AggregatePlan
     /// <summary>False if states only collect values, so that merging them saves nothing.</summary>
     public bool MergeShrinks => !_states.Any(s => s?.Kind == CollectingAggregates.AllValues);
 
+    /// <summary>Whether states merge by plain aggregates such as sums, without lists or an order.</summary>
+    public bool HasCheapMerge => !CountsValues && _states.All(state => state is null || state.HasCheapMerge);
+
     /// <summary>For people: how each aggregate travels.</summary>
     public IEnumerable<string> Kinds => _states.Select(s => s?.Kind ?? (_finer.NeedsCounts ? "values and their counts, as extra grouping keys" : "distinct values, as extra grouping keys"));
 

@@ -11,6 +11,9 @@ namespace Pipeline.Sql;
 /// <param name="Final">From a merged state to the value; cast to the type of the original call by the caller.</param>
 internal sealed record AggregateState(string Kind, IReadOnlyList<string> Partials, IReadOnlyList<string> Merges, string Final)
 {
+    /// <inheritdoc cref="AggregatePlan.HasCheapMerge"/>
+    public bool HasCheapMerge { get; init; }
+
     /// <summary>A state of one part, merged by the function that makes it.</summary>
     public static AggregateState Simple(string kind, string partial, string merge, string final = "{0}") => new(kind, [partial], [merge], final);
 

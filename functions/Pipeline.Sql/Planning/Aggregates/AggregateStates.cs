@@ -15,8 +15,9 @@ internal static class AggregateStates
         }
 
         // Distinct values may repeat in other partials, so their set must travel; an order matters only to some.
-        return (call.IsDistinct ? null : SimpleAggregates.For(call, types) ?? PositionAggregates.For(call) ?? MomentAggregates.For(call, types))
-            ?? CollectingAggregates.For(call, types);
+        if (call.IsDistinct) return CollectingAggregates.For(call, types);
+        if (SimpleAggregates.For(call, types) is { } simple) return simple with { HasCheapMerge = true };
+        return PositionAggregates.For(call) ?? MomentAggregates.For(call, types) ?? CollectingAggregates.For(call, types);
     }
 
     /// <summary>True if an expression is the same for all rows.</summary>

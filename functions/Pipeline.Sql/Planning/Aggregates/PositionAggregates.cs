@@ -5,6 +5,25 @@ internal static class PositionAggregates
 {
     private const string InOrder = $"ORDER BY {SplitNames.Order}";
 
+    /// <summary>The bounded state of first() or last() with their own ORDER BY; null for other calls.</summary>
+    /// <remarks>Stored streams have all values as the state of these calls, so only batch jobs use it.</remarks>
+    public static AggregateState? Ordered(AggregateCall call, ExpressionCompiler compiler)
+    {
+        if (call is not { Name: "first" or "arbitrary" or "last", Arguments: [_], Orders: [_, ..], IsDistinct: false }) return null;
+        if (call.Node.Everything().Any(node => node.IsExpression("COLLATE"))) return null;
+        List<SortKey> order = [.. call.Orders.Select(item => new SortKey(
+            compiler.Compile(item.Object("expression")!), item.Type() == "DESCENDING", item.Text("null_order") == "NULLS FIRST"))];
+        if (!compiler.Types(order.ConvertAll(key => key.Value)).All(Ordering.HasPlace)) return null;
+
+        var place = Ordering.Place(order.Select((key, i) => (AggregateState.OrderKey(i), key.Direction)));
+        var extreme = call.Name == "last" ? "max" : "min";
+        return new AggregateState(
+            $"{call.Name} row in its order",
+            [$"arg_{extreme}_null({AggregateState.Argument(0)}, {place})", $"{extreme}({place})"],
+            [$"arg_{extreme}_null({{0}}, {{1}} {InOrder}) FILTER ({{1}} IS NOT NULL)", $"{extreme}({{1}})"],
+            "{0}");
+    }
+
     public static AggregateState? For(AggregateCall call)
     {
         if (call.Orders.Count > 0)

@@ -3,6 +3,8 @@ namespace Pipeline.Sql;
 /// <summary>Places an aggregation: in one phase where each group is in one task already, otherwise in two.</summary>
 internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges exchanges, Distributor distributor)
 {
+    private const string AllValues = "an aggregate needs all values";
+
     // A tree of merges leaves at most this many partial results.
     private const int MergedPartials = 32;
 
@@ -14,6 +16,9 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
 
     // Each group has a sample, so with more of them, their rows are shuffled instead.
     private const int MaxSampledGroups = 100;
+
+    // A state that is merged through a list costs as much as this many rows.
+    private const int RowsPerCostlyState = 16;
 
     public Placement Place(AggregateNode aggregate, Placement input)
     {
@@ -29,17 +34,11 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         if (new QuantileRule(distributor, aggregate).TryPlace(input, parsed) is { } ranked) return ranked;
         var sketches = SketchesFor(aggregate, input);
         var plan = new AggregatePlan(compiler, parsed, [.. calls.Select(call => call.Column.Type)], true, sketch: sketches);
-        var partials = Partial(input, aggregate.Groups, [[.. Enumerable.Range(0, aggregate.Groups.Count)]], [], plan);
+        var partials = Partial(input, aggregate, plan);
         var partialKeys = partials.Plan.Columns.Take(aggregate.Groups.Count + plan.Keys.Count);
         var shrinks = plan.MergeShrinks && (plan.Keys.Count > 0 || !parsed.Exists(call => call.IsDistinct));
         var bytes = shrinks ? MergedBytes(partials, input) : exchanges.Estimator.MaxBytes(input.Plan);
-        // Lists of values cost several times as much to build, store and merge as the rows do.
-        if (!plan.MergeShrinks && common.Count > 0 && exchanges.Sizes.MayShuffle && parsed.TrueForAll(IgnoresOrder)
-            && (bytes > TableSizes.TaskOverheadBytes || !exchanges.FitsOneTask(bytes)))
-        {
-            List<SqlExpr> keys = [.. aggregate.CommonGroups.Select(group => group.Value)];
-            return (input.Colocates(keys) ? input : exchanges.Hash(input, exchanges.KeysOf(keys))).Then(aggregate);
-        }
+        if (TryPlaceRows(aggregate, input, plan, partials, hasFewGroups) is { } unaggregated) return unaggregated;
 
         // A handful of groups cannot be spread over tasks.
         var isTiny = !exchanges.Sizes.AlwaysShuffled && shrinks && exchanges.Estimator.Distinct(partialKeys) <= MergedPartials;
@@ -53,8 +52,44 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
             if (common.Count > 0) return Merge(aggregate, partials, plan, aggregate.Sets, common, []);
         }
 
-        exchanges.Warn(bytes, "an aggregate needs all values");
+        exchanges.Warn(bytes, AllValues);
         return Merge(aggregate, partials, plan, aggregate.Sets, [], []);
+    }
+
+    /// <summary>Places an aggregation with few groups, whose sets differ by keys that are never null. One task merges them.</summary>
+    public Placement PlaceFewGroups(AggregateNode aggregate, Placement input)
+    {
+        var plan = new AggregatePlan(
+            compiler, [.. aggregate.Calls.Select(compiler.AggregateOf)], [.. aggregate.Calls.Select(call => call.Column.Type)], false);
+        var partials = Partial(input, aggregate.Groups, aggregate.Sets, [], plan);
+        return Merge(aggregate, partials, plan, [[.. Enumerable.Range(0, aggregate.Groups.Count)]], [], []);
+    }
+
+    // Places an aggregation over plain rows, if its states would be as large; otherwise returns null.
+    private Placement? TryPlaceRows(AggregateNode aggregate, Placement input, AggregatePlan plan, Placement partials, bool hasFewGroups)
+    {
+        var (bytes, estimator) = (exchanges.Estimator.MaxBytes(input.Plan), exchanges.Estimator);
+        if (!exchanges.Sizes.MayShuffle || plan.HasCheapMerge) return null;
+        var keys = aggregate.CommonGroups.Select(group => group.Value).ToList();
+        if (bytes <= TableSizes.TaskOverheadBytes && (keys.Count == 0 || exchanges.FitsOneTask(bytes))) return null;
+        if (!plan.MergeShrinks && keys.Count > 0) return ShuffleRows(input);
+
+        var hasManyStates = RowsPerCostlyState * estimator.Rows(partials.Plan) * input.Tasks > estimator.Rows(input.Plan);
+        if (plan.MergeShrinks && !(hasManyStates && (!hasFewGroups || plan.CountsValues))) return null;
+        if (bytes <= FrequentKeys.MaxBytesOfKey)
+        {
+            if (keys.Count > 0) return ShuffleRows(input);
+            return aggregate.Groups.Count == 0 ? exchanges.Gather(input, AllValues).Then(aggregate) : null;
+        }
+
+        if (hasFewGroups || new FrequentKeys(distributor, keys).TrySplit(input) is not var (frequent, rare)) return null;
+        List<PlanColumn> hashed = [.. aggregate.CommonGroups.Select(group => group.Column)];
+        var merged = Merge(aggregate, Partial(frequent, aggregate, plan), plan, aggregate.Sets, hashed, []);
+        return new Placement([.. merged.Fragments, .. ShuffleRows(rare).Fragments]);
+
+        // A shuffle keeps the order of a key's rows, which first() and list() depend on.
+        Placement ShuffleRows(Placement rows) =>
+            (rows.Colocates(keys) ? rows : exchanges.Hash(rows, exchanges.KeysOf(keys))).Then(aggregate);
     }
 
     // A sample is less exact than the values, so it is only for groups that are far larger than it.
@@ -63,7 +98,8 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         var groups = exchanges.Estimator.Distinct(aggregate.Groups.Select(group => group.Column));
         if (!exchanges.Sizes.MayShuffle || groups >= ManyGroups) return null;
         var samples = groups <= MaxSampledGroups && exchanges.Estimator.Rows(input.Plan) > 8 * SketchAggregates.SampleSize * groups;
-        return call => SketchAggregates.CountDistinct(call) ?? (samples ? SketchAggregates.Quantile(call) : null);
+        return call => SketchAggregates.CountDistinct(call) ?? PositionAggregates.Ordered(call, compiler)
+            ?? (samples ? SketchAggregates.Quantile(call) : null);
     }
 
     public static bool IgnoresOrder(AggregateCall call) => SimpleAggregates.IsInsensitiveToOrder(call)
@@ -119,6 +155,9 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
     private Assignment SetNumber(IEnumerable<Assignment> keys) => new(
         compiler.NewColumn("grouping set", "BIGINT", []),
         compiler.FromText($"GROUPING({string.Join(", ", keys.Select(key => key.Value))})") with { Kind = "GROUPING_FUNCTION" });
+
+    private Placement Partial(Placement input, AggregateNode aggregate, AggregatePlan plan) =>
+        Partial(input, aggregate.Groups, [[.. Enumerable.Range(0, aggregate.Groups.Count)]], [], plan);
 
     private Placement Partial(
         Placement input, IReadOnlyList<Assignment> groups, IReadOnlyList<IReadOnlyList<int>> sets,

@@ -52,6 +52,19 @@ internal sealed class Distributor(
         return Exchanges.Gather(input, sort.Keys.Count > 0 ? "ORDER BY needs all rows" : "LIMIT needs all rows").Then(sort);
     }
 
+    /// <summary>Some columns of a random sample of about so many rows, in one task.</summary>
+    public PlanNode Sample(Placement input, IReadOnlyList<PlanColumn> columns, long size)
+    {
+        var random = RandomValues.NewKey(Compiler);
+        var drawn = input.Then(rows => new ProjectNode(rows, [.. columns.Select(Assignment.Keep), random]), _ => null);
+
+        // Each task draws its share, and a little more. With the whole size from each, the samples would not fit their merges.
+        if (!drawn.IsSingle) drawn = drawn.Then(Top(drawn.Plan, Math.Min(size, 1 + (5 * size / (4 * drawn.Tasks)))));
+        return PlaceSort(Top(drawn.Plan, size), drawn).Plan;
+
+        SortNode Top(PlanNode rows, long count) => new(rows, [SortKey.By(random.Column)], $" LIMIT {SqlText.Number(count)}", count);
+    }
+
     private Placement PlaceScan(ScanNode scan)
     {
         var table = sizes.Of(scan.Table.Name);

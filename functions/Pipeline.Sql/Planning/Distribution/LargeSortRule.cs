@@ -29,8 +29,9 @@ internal sealed class LargeSortRule(Distributor distributor)
         // A random last key spreads rows that tie over ranges.
         var tie = RandomValues.NewKey(distributor.Compiler);
         var place = Ordering.Place(order.Append(SortKey.By(tie.Column)).Select(key => (key.Value.Text, key.Direction)));
-        var (numbered, range) = new RangeBuckets(distributor)
-            .Number(input.Then(own => own.Extend(tie)), place, ranges - 1, SampledPerRange);
+        var (numbered, numbers) = new RangeBuckets(distributor)
+            .Number(input.Then(own => own.Extend(tie)), [place], ranges - 1, SampledPerRange);
+        var range = numbers[0];
         var rows = numbered.Then(own => own.Select([.. input.Plan.Columns, range]));
         if (rows.Fragments.Count > 1) rows = Exchanges.Hash(rows, Exchanges.KeysOf([SqlExpr.Of(range)]));
 

@@ -2,13 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Sql;
 
-/// <summary>
-/// Places exact quantiles of groups that are too large for one task. The rows are numbered in the order of the values, and the
-/// aggregation then only picks the one or two at each quantile's position.
-/// </summary>
+/// <summary>Places exact quantiles of groups that are too large for one task, as one or two <see cref="OrderStatistics"/> each.</summary>
 internal sealed class QuantileRule(Distributor distributor, AggregateNode aggregate)
 {
-    private readonly List<Assignment> _windows = [];
+    private readonly OrderStatistics _statistics = new(distributor, aggregate.Groups);
     private readonly List<Assignment> _calls = [];
 
     private ExpressionCompiler Compiler => distributor.Compiler;
@@ -19,6 +16,10 @@ internal sealed class QuantileRule(Distributor distributor, AggregateNode aggreg
         if (aggregate.Sets.Count > 1 || calls.Count != aggregate.Calls.Count || !calls.Any(IsQuantile)) return null;
         var windows = new LargeWindowRule(distributor);
         if (!windows.AreLarge(input, [.. aggregate.Groups.Select(group => group.Value)])) return null;
+        var hasCollation = Compiler.Parse(aggregate.Expressions.Select(value => value.Text))
+            .Any(tree => tree.Everything().Any(node => node.IsExpression("COLLATE")));
+        if (hasCollation || !aggregate.Groups.All(group => Ordering.HasPlace(group.Column.Type))) return null;
+
         var items = aggregate.Groups.Select(group => Assignment.Keep(group.Column)).ToList();
         foreach (var (call, parsed) in aggregate.Calls.Zip(calls))
         {
@@ -33,8 +34,14 @@ internal sealed class QuantileRule(Distributor distributor, AggregateNode aggreg
             items.Add(Assignment.Keep(call.Column));
         }
 
-        if (windows.Place(input, _windows) is not (var numbered, [])) return null;
-        var picked = distributor.Aggregates.Place(aggregate with { Input = numbered.Plan, Calls = _calls }, numbered);
+        input = windows.MakeRepeatable(input);
+        var picked = _statistics.Place(input);
+        if (_calls.Count > 0)
+        {
+            var others = distributor.Aggregates.Place(aggregate with { Input = input.Plan, Calls = _calls }, input);
+            picked = _statistics.Join(picked, distributor.Exchanges.Gather(others, "a quantile needs the totals of all groups").Plan);
+        }
+
         return picked.Then(new ProjectNode(picked.Plan, items));
     }
 
@@ -42,7 +49,7 @@ internal sealed class QuantileRule(Distributor distributor, AggregateNode aggreg
 
     private string? ValueOf(AggregateCall call, string type)
     {
-        if (call.IsDistinct || call.Orders.Count > 0) return null;
+        if (call.IsDistinct || call.Orders.Count > 0 || !Ordering.HasPlace(type)) return null;
         var value = Compiler.Compile(call.Arguments[0]).Text;
         if (call.Filter is { } filter) value = $"CASE WHEN {Compiler.Compile(filter)} THEN {value} END";
         if (call.Name == "median")
@@ -51,7 +58,7 @@ internal sealed class QuantileRule(Distributor distributor, AggregateNode aggreg
         if (call.Arguments is not [_, var wanted]) return null;
         if (wanted.Text("function_name") != "list_value") return Quantile(wanted);
         var all = wanted.Objects("children").Select(Quantile).ToList();
-        return all.Contains(null) ? null : $"CASE WHEN {Count(value)} > 0 THEN [{string.Join(", ", all)}] END";
+        return all is [] || all.Contains(null) ? null : $"CASE WHEN {Count(value)} > 0 THEN [{string.Join(", ", all)}] END";
 
         string? Quantile(JsonObject fraction)
         {
@@ -73,23 +80,7 @@ internal sealed class QuantileRule(Distributor distributor, AggregateNode aggreg
             + $" ELSE CAST({lower} AS DOUBLE) * (1 - {share}) + CAST({upper} AS DOUBLE) * {share} END";
     }
 
-    private PlanColumn Count(string value) => Define(_calls, $"count({value})");
+    private PlanColumn Count(string value) => _statistics.Count(value);
 
-    // The value at a position, which counts from 1 and follows from the number of values.
-    private PlanColumn At(string value, Func<PlanColumn, string> position)
-    {
-        var keys = aggregate.Groups.Count == 0 ? "" : $"PARTITION BY {string.Join(", ", aggregate.Groups.Select(group => group.Value))} ";
-        var order = $"{keys}ORDER BY {value} ASC NULLS LAST";
-        var row = Define(_windows, $"row_number() OVER ({order})");
-        var rows = Define(_windows, $"count({value}) OVER ({order} ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)");
-        return Define(_calls, $"min({value}) FILTER ({row} = {position(rows)})");
-    }
-
-    private PlanColumn Define(List<Assignment> items, string sql)
-    {
-        if (items.Find(item => item.Value.Text == sql) is { } known) return known.Column;
-        var defined = Compiler.Define([Compiler.FromText(sql)], areRowWise: false)[0];
-        items.Add(defined with { PartitionBy = [.. aggregate.Groups.Select(group => group.Value)] });
-        return defined.Column;
-    }
+    private PlanColumn At(string value, Func<PlanColumn, string> position) => _statistics.At(value, position);
 }

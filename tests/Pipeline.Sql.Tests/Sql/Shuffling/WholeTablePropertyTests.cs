@@ -30,6 +30,30 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
     public Task Plan_LiteralWithAnExponent_IsSplitAndStaysADouble(string sql) =>
         ShuffleTables.Any.SampleAsync(3, output, tables => CheckAsync(tables, [new GeneratedQuery(sql, false, [])]));
 
+    [Theory]
+    [InlineData("first(any1 ORDER BY t, n), string_agg(s), list(any2), count(DISTINCT i)", 1, 0)]
+    [InlineData("covar_pop(i, n), first(any1), last(s), arg_max(n, i)", 1, 0)]
+    [InlineData("covar_pop(i, n), first(any1), last(s), arg_max(n, i)", 5, 1)]
+    public Task Plan_StatesThatDoNotShrink_ShufflesRowsInTheirOrderButForSkewedKeys(string calls, int scale, int stagesWithStates) =>
+        Gen.Select(ShuffleTables.Any, Gen.OneOf("k", "x", "s, li", "iv", "n"))
+            .SampleAsync(TestTier.Count(6, 100), output, async c =>
+            {
+                var (tables, keys) = c;
+                using var folder = new TemporaryFolder();
+                using var session = DuckDbSession.Open();
+                var runner = new SplitRunner(folder.Path, tables.Schemas, tables.Write(session, folder.Path), session);
+                var size = Size(tables.Schemas[0]) with { TotalRows = scale * 6e6, Ranges = new Dictionary<string, double>() };
+                var sizes = new TableSizes(new Dictionary<string, TableSize> { ["a"] = size }, false);
+
+                var sql = $"SELECT {keys}, {calls} FROM a GROUP BY ALL";
+                var plan = await new QueryPlanner().PlanAsync(sql, tables.Schemas, "a", default, _ => Task.FromResult(sizes));
+
+                Assert.Null(plan.Reason);
+                Assert.Equal(stagesWithStates, plan.Split!.Blocks.Count(block => block.Kind == ScanBlockKind.Aggregate));
+                Assert.Contains(plan.Split.Blocks, block => block.Shuffled is [{ HasOrder: false }]);
+                RowSets.AssertSame(await runner.AloneAsync(plan), await runner.SplitAsync(plan, "", [], () => 2), inOrder: false);
+            });
+
     private static async Task CheckSortAsync(ShuffleTables tables, Random random)
     {
         using var folder = new TemporaryFolder();

@@ -67,6 +67,10 @@ internal static class WholeTableQueryGen
         ("median", $"SELECT {groups}median({value}), median(n) FILTER (i > 2), count(*) FROM {rows} GROUP BY ALL"),
         ("discrete quantile", $"SELECT {groups}quantile_disc({value}, {fraction}) FROM {rows} GROUP BY ALL"),
         ("continuous quantile", $"SELECT {groups}quantile_cont(n / 7, {fraction}), quantile_cont(i, {fraction}) FROM {rows} GROUP BY ALL"),
+        ("quantiles of any type", $"SELECT {groups}median(li), quantile_disc(st, {fraction}), quantile_disc(any1, 0.5), count(DISTINCT s)"
+            + $" FROM {rows} GROUP BY ALL"),
+        ("ordered first", $"SELECT {groups}first(any1 ORDER BY {value} DESC, n), last(s ORDER BY x NULLS FIRST, n) FILTER (i > 2)"
+            + $" FROM {rows} GROUP BY ALL"),
         ("hyperloglog", $"SELECT {groups}approx_count_distinct(n), approx_count_distinct(any1) FILTER (i > 1) FROM {rows} GROUP BY ALL"),
         ("pivot", $"FROM (SELECT {groups}s, i FROM {rows}) PIVOT (sum(i), count(*) AS c FOR s IN ('a', 'ä' AS e, 'none', NULL))"),
         ("wide pivot", $"PIVOT {rows} ON n % 7 IN (0, 1, 2, 3, 4, 9), i IN (0, 1, 2, 3) USING count(s), max({value}) GROUP BY k"),

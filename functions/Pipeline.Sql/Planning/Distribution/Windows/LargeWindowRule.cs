@@ -45,6 +45,14 @@ internal sealed class LargeWindowRule(Distributor distributor)
         return rows.Then(own => new JoinNode(own, broadcast, JoinKind.Left, JoinMethod.Regular, conditions) { RightReadsLeft = true });
     }
 
+    /// <summary>The rows in a form that several stages can read: stored, unless computing them again gives the same ones.</summary>
+    public Placement MakeRepeatable(Placement input)
+    {
+        if (input.Plan.OwnNodes().All(GivesSameRowsTwice)) return input;
+        var key = RandomValues.NewKey(Compiler);
+        return Exchanges.Hash(input.Then(rows => rows.Extend(key)), Exchanges.KeysOf([SqlExpr.Of(key.Column)]), isShared: true);
+    }
+
     private static bool IsTotal(WindowCallTree call) =>
         call is { IsAggregate: true, IsPlain: true, Orders: [], Extent: WindowExtent.Partition };
 
@@ -56,12 +64,7 @@ internal sealed class LargeWindowRule(Distributor distributor)
     private Placement PlaceTotals(Placement input, List<WindowCallTree> calls)
     {
         var columns = input.Plan.Columns;
-        if (!input.Plan.OwnNodes().All(GivesSameRowsTwice))
-        {
-            var key = RandomValues.NewKey(Compiler);
-            input = Exchanges.Hash(input.Then(rows => rows.Extend(key)), Exchanges.KeysOf([SqlExpr.Of(key.Column)]), isShared: true);
-        }
-
+        input = MakeRepeatable(input);
         var keys = Compiler.Define(calls[0].Partitions, areRowWise: true);
         var totals = calls.ConvertAll(call => new Assignment(call.Call.Column, Compiler.FromText(call.AggregateSql(call.Name))));
         var table = distributor.Aggregates.Place(new AggregateNode(input.Plan, keys, totals), input);
