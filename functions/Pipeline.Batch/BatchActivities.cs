@@ -32,7 +32,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     private Task<(BatchShape Shape, FirstAttempt? First)> ObserveAsync(JobRun run, bool mayCommit, CancellationToken cancellationToken) =>
         JobTask.ObserveAsync(run.JobId, "plan", async report =>
         {
-            var planned = await new PlanTask(specs, planner, plans, runner.Publisher, time).RunAsync(run, mayCommit, cancellationToken);
+            var planned = await new PlanTask(specs, planner, plans, runner, time).RunAsync(run, mayCommit, cancellationToken);
             if (planned.Shape.Error is { } error)
                 report(error);
             return planned;

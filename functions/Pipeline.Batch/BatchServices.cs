@@ -54,14 +54,16 @@ public static class BatchServices
         {
             var runner = ActivatorUtilities.CreateInstance<BatchTaskRunner>(provider);
             runner.Writer.Functions = provider.GetRequiredService<FunctionRunner>();
+            runner.Sessions.Memory = MemoryOf(provider);
             return runner;
         })
-        .AddSingleton(provider => new QueryCache(
-            QueryCache.SizeOf(provider.GetService<IConfiguration>()), provider.GetRequiredService<TimeProvider>()))
+        .AddSingleton(provider => MemoryOf(provider).Track(new QueryCache(
+            QueryCache.SizeOf(provider.GetService<IConfiguration>()), provider.GetRequiredService<TimeProvider>())))
         .AddSingleton(provider => new DirectQueries(
             provider.GetRequiredService<BatchPlanner>(), provider.GetRequiredService<BatchInputs>(),
             provider.GetRequiredService<TimeProvider>())
         {
+            Memory = new(QueryMemory.DefaultLimit, provider.GetRequiredService<TimeProvider>()) { Instance = MemoryOf(provider) },
             Cache = provider.GetRequiredService<QueryCache>(),
             Results = provider.GetService<JobResultReader>(),
         });
@@ -90,4 +92,6 @@ public static class BatchServices
             throw new ArgumentException($"The batch function '{name}' is not valid. {e.Message}", nameof(function), e);
         }
     }
+
+    private static InstanceMemory MemoryOf(IServiceProvider provider) => provider.GetService<InstanceMemory>() ?? InstanceMemory.Shared;
 }

@@ -45,6 +45,8 @@ public static class PipelineApp
     internal static void AddServices(IServiceCollection services, IConfiguration configuration)
     {
         SpillLimit.Configure(configuration);
+        HostMemory.Configure(configuration);
+        services.TryAddSingleton(InstanceMemory.Shared);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(Topology.Distributed);
         // The worker has a web server of its own behind the host's, and that one would refuse uploads above 30 MB.

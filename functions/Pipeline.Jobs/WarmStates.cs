@@ -6,7 +6,7 @@ namespace Pipeline.Jobs;
 /// <typeparam name="TState">The state. It is disposed of when it goes, where it can be.</typeparam>
 /// <param name="time">The clock.</param>
 /// <param name="mostBytes">How much is kept; null for a quarter of the memory that the process may use.</param>
-internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = null) : IDisposable
+internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = null) : IMemoryHolder, IDisposable
     where TState : class
 {
     /// <summary>How long a state is kept that nobody asks for.</summary>
@@ -16,6 +16,9 @@ internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = nu
     private readonly Lock _gate = new();
     private readonly LinkedList<Kept> _kept = [];
     private bool _disposed;
+    private long _bytes;
+
+    public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>Takes a state out; null where there is none, or another task has it.</summary>
     public TState? Take(string key)
@@ -24,7 +27,7 @@ internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = nu
         {
             if (Find(key) is not { } node)
                 return null;
-            _kept.Remove(node);
+            Remove(node);
             return node.Value.State;
         }
     }
@@ -36,13 +39,15 @@ internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = nu
     public void Keep(string key, TState state, long bytes)
     {
         var now = time.GetUtcNow();
+        InstanceMemory.Shared.Track(this);
         lock (_gate)
         {
             // A task that was taken for dead may have done the same as the one that came in its place.
             if (Find(key) is { } other)
                 Drop(other);
             _kept.AddFirst(new Kept(key, state, bytes, now));
-            while (_kept.Last is { } oldest && (_disposed || now - oldest.Value.Since > Idle || _kept.Sum(k => k.Bytes) > _mostBytes))
+            _bytes += bytes;
+            while (_kept.Last is { } oldest && (_disposed || now - oldest.Value.Since > Idle || _bytes > _mostBytes))
                 Drop(oldest);
         }
     }
@@ -56,6 +61,8 @@ internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = nu
                 Drop(Find(kept.Key)!);
         }
     }
+
+    public void Shrink() => Clear();
 
     /// <inheritdoc/>
     public void Dispose()
@@ -75,9 +82,15 @@ internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = nu
         return node;
     }
 
-    private void Drop(LinkedListNode<Kept> node)
+    private void Remove(LinkedListNode<Kept> node)
     {
         _kept.Remove(node);
+        _bytes -= node.Value.Bytes;
+    }
+
+    private void Drop(LinkedListNode<Kept> node)
+    {
+        Remove(node);
         (node.Value.State as IDisposable)?.Dispose();
     }
 

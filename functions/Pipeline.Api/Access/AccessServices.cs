@@ -27,7 +27,8 @@ public static class AccessServices
         // Activities run by the thousand in a second; only requests go through it.
         builder.UseWhen<AccessMiddleware>(AccessRule.Concerns).UseWhen<ProblemMiddleware>(AccessRule.Concerns)
             .UseWhen<AuditMiddleware>(AccessRule.Concerns).UseWhen<GrantMiddleware>(AccessRule.Concerns);
-        return UploadGate.LimitOf(configuration) is null ? builder : builder.UseWhen<UploadGate>(UploadGate.Concerns);
+        _ = UploadGate.LimitOf(configuration); // An invalid setting fails the start, not the first upload.
+        return builder.UseWhen<UploadGate>(UploadGate.Concerns);
     }
 
     /// <summary>Adds what tells whose a key is. Where there is a store, people have keys of their own.</summary>

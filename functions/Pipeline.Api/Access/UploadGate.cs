@@ -2,10 +2,11 @@ using System.Globalization;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Azure.Functions.Worker.Middleware;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Pipeline.Api;
 
-/// <summary>Limits how many requests of an instance hold their body on the temporary disk at once. The others wait, unread.</summary>
+/// <summary>Limits how many requests of an instance hold their body at once, by disk and memory. The others wait, unread.</summary>
 internal sealed class UploadGate(IConfiguration configuration) : IFunctionsWorkerMiddleware, IDisposable
 {
     /// <summary>The setting with the limit.</summary>
@@ -34,6 +35,8 @@ internal sealed class UploadGate(IConfiguration configuration) : IFunctionsWorke
         await _slots.WaitAsync(http.RequestAborted);
         try
         {
+            var memory = context.InstanceServices.GetService<InstanceMemory>() ?? InstanceMemory.Shared;
+            using var lease = await memory.LeaseAsync(InstanceMemory.Unit, InstanceMemory.Unit, http.RequestAborted);
             await next(context);
         }
         finally

@@ -16,7 +16,7 @@ internal sealed record QueryKey(string? User, string Sql, string Tables);
 /// The results of this instance's recent queries. A version of a table never changes, so an entry never has to be invalidated: after a
 /// write or an erasure, no query has its key. The caller checks rights and policies before it looks here.
 /// </summary>
-internal sealed class QueryCache(long maxBytes, TimeProvider time) : IDisposable
+internal sealed class QueryCache(long maxBytes, TimeProvider time) : IMemoryHolder, IDisposable
 {
     public const string Setting = "PipelineQueryCache";
     public const long MaxEntryBytes = 4 << 20;
@@ -30,7 +30,10 @@ internal sealed class QueryCache(long maxBytes, TimeProvider time) : IDisposable
     // A log that is replaced, as by a restore, can repeat an id and a version, but is read into a new snapshot.
     private static readonly ConditionalWeakTable<DatasetSnapshot, string> s_versions = [];
 
-    private readonly MemoryCache _entries = new(new MemoryCacheOptions { SizeLimit = maxBytes, CompactionPercentage = 0.25 });
+    private readonly MemoryCache _entries =
+        new(new MemoryCacheOptions { SizeLimit = maxBytes, CompactionPercentage = 0.25, TrackStatistics = true });
+
+    public long Bytes => _entries.GetCurrentStatistics()?.CurrentEstimatedSize ?? 0;
 
     /// <summary>The size that the settings give it.</summary>
     public static long SizeOf(IConfiguration? configuration) => configuration?[Setting] switch
@@ -63,7 +66,13 @@ internal sealed class QueryCache(long maxBytes, TimeProvider time) : IDisposable
 
     public void AddJob(QueryKey key, string id) => Add(key, id, SizeOf(key));
 
-    public void Dispose() => _entries.Dispose();
+    public void Shrink() => _entries.Compact(1);
+
+    public void Dispose()
+    {
+        Shrink();
+        _entries.Dispose();
+    }
 
     private static long SizeOf(QueryKey key) => BytesPerEntry + (2L * (key.Sql.Length + key.Tables.Length));
 

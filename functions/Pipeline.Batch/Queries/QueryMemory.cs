@@ -3,7 +3,7 @@ using System.Threading.RateLimiting;
 
 namespace Pipeline.Batch;
 
-/// <summary>The memory that the direct queries of one instance share.</summary>
+/// <summary>Leases <see cref="InstanceMemory"/> to direct queries, and limits their part of it.</summary>
 /// <param name="limitBytes">The limit for all of them together; at least <see cref="MaxPerQuery"/>.</param>
 /// <param name="time">Measures how long a query waits.</param>
 internal sealed class QueryMemory(long limitBytes, TimeProvider time) : IDisposable
@@ -34,6 +34,9 @@ internal sealed class QueryMemory(long limitBytes, TimeProvider time) : IDisposa
     /// <summary>A quarter of the memory that this process may use, and at least 1 GiB.</summary>
     public static long DefaultLimit => Math.Max(MaxPerQuery, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
 
+    /// <summary>The budget that the reservations come from.</summary>
+    public InstanceMemory Instance { get; init; } = InstanceMemory.Shared;
+
     /// <summary>Whether a query is waiting for memory.</summary>
     public bool HasWaiters => _megabytes.GetStatistics()!.CurrentQueuedCount > 0;
 
@@ -41,8 +44,6 @@ internal sealed class QueryMemory(long limitBytes, TimeProvider time) : IDisposa
     /// <returns>Null if that did not become available within <see cref="MaxWait"/>.</returns>
     public async Task<Reservation?> TryReserveAsync(long inputBytes, CancellationToken cancellationToken)
     {
-        if (_megabytes.AttemptAcquire((int)(_full / Megabyte)) is { IsAcquired: true } free)
-            return new Reservation(_full, free);
         // Few sizes, so that queries find pooled databases with their limit.
         var wanted = (long)BitOperations.RoundUpToPowerOf2((ulong)(Expansion * inputBytes));
         var megabytes = (int)(Math.Clamp(wanted, MinPerQuery, _full) / Megabyte);
@@ -50,12 +51,26 @@ internal sealed class QueryMemory(long limitBytes, TimeProvider time) : IDisposa
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            var lease = await _megabytes.AcquireAsync(megabytes, either.Token);
-            return lease.IsAcquired ? new Reservation(megabytes * Megabyte, lease) : null;
+            if (_megabytes.AttemptAcquire((int)(_full / Megabyte)) is { IsAcquired: true } free) return await LeaseAsync(_full, free);
+            var share = await _megabytes.AcquireAsync(megabytes, either.Token);
+            return share.IsAcquired ? await LeaseAsync(megabytes * Megabyte, share) : null;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return null;
+        }
+
+        async Task<Reservation> LeaseAsync(long bytes, RateLimitLease share)
+        {
+            try
+            {
+                return new Reservation(await Instance.LeaseAsync(bytes, megabytes * Megabyte, either.Token), share);
+            }
+            catch
+            {
+                share.Dispose();
+                throw;
+            }
         }
     }
 
@@ -63,15 +78,19 @@ internal sealed class QueryMemory(long limitBytes, TimeProvider time) : IDisposa
     public void Dispose() => _megabytes.Dispose();
 
     /// <summary>Memory that a query may use until this is disposed.</summary>
-    internal sealed class Reservation(long bytes, RateLimitLease lease) : IDisposable
+    internal sealed class Reservation(InstanceMemory.Lease lease, RateLimitLease share) : IDisposable
     {
         /// <summary>The query's memory limit.</summary>
-        public long Bytes => bytes;
+        public long Bytes => lease.Bytes;
 
         /// <summary>Its part of a limit on temporary files, in proportion to its memory.</summary>
-        public long? ShareOf(long? spillLimit) => (long?)(spillLimit * ((double)bytes / MaxPerQuery));
+        public long? ShareOf(long? spillLimit) => (long?)(spillLimit * ((double)Bytes / MaxPerQuery));
 
         /// <inheritdoc/>
-        public void Dispose() => lease.Dispose();
+        public void Dispose()
+        {
+            lease.Dispose();
+            share.Dispose();
+        }
     }
 }

@@ -9,12 +9,12 @@ namespace Pipeline.Batch;
 /// The files are recorded in the plan, which only one attempt can store. After any error, the plan is stored without them. The final task
 /// then runs the query as for a large statement, with the same retries and messages.
 /// </remarks>
-internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, TimeProvider time)
+internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, TaskSessions sessions, TimeProvider time)
 {
-    private const long MaxBytes = 16 << 20;
+    public const long MaxBytes = 16 << 20;
 
     // What takes longer should show progress and be cancellable, as the final task is.
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private readonly IObjectStore _store = publisher.Store;
 
@@ -61,7 +61,7 @@ internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, Time
 
     private async Task<WrittenRows?> TryWriteAsync(ISmallWriteTarget target, SmallWrite write, CancellationToken ct)
     {
-        using var timeout = new CancellationTokenSource(s_timeout, time);
+        using var timeout = new CancellationTokenSource(Timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
         try
         {
@@ -78,10 +78,11 @@ internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, Time
         var plan = write.Plan;
         var warnings = ReadWarnings.Collect();
         var watch = Stopwatch.StartNew();
+        using var lease = await sessions.LeaseAsync(plan, ct);
         using var folder = TaskFolder.Create();
         var path = folder.File("rows.parquet");
         TaskReport report;
-        using (var session = TaskSessions.Open(plan.Options, folder, time, plan.Threads))
+        using (var session = sessions.Open(plan, folder, lease))
         {
             var input = new TaskInput(session, folder) { UsesCache = write.UsesCache };
             await publisher.Inputs.AddAsync(input, plan, write.Run, plan.FinalInputs, ct);

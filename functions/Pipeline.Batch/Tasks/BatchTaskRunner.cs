@@ -20,7 +20,7 @@ public sealed class BatchTaskRunner
         IObjectStore store, BatchInputs inputs, BatchScoring scoring, BatchPublisher publisher, PartitionedOutput partitioned,
         SortedResult sorted, ShuffleStore shuffles, PartitionLayouts layouts, DividedTask divided, TimeProvider time)
     {
-        var sessions = new TaskSessions(store, time);
+        var sessions = Sessions = new TaskSessions(store, time);
         (_store, _publisher, _partitioned, _layouts) = (store, publisher, partitioned, layouts);
         _pruner = new RuntimePruner(inputs, sessions);
         _bundler = new SplitBundler(inputs, layouts);
@@ -33,6 +33,8 @@ public sealed class BatchTaskRunner
     internal BatchPublisher Publisher => _publisher;
 
     internal TaskWriter Writer { get; }
+
+    internal TaskSessions Sessions { get; }
 
     private TableConverter Converter => field ??= new(_publisher.Datasets, _publisher.Tables);
 
@@ -77,13 +79,18 @@ public sealed class BatchTaskRunner
             TableShuffleStage stage => _queries.ShuffleTableAsync(plan, task, stage, cancellationToken),
             SortStage => _queries.SortAsync(plan, task, cancellationToken),
             ResultStage => _queries.RunFinalQueryAsync(plan, task.JobRun, cancellationToken),
-            WriteStage => _partitioned.WriteAsync(plan, task, cancellationToken),
-            RewriteStage => _publisher.Changes.RunTaskAsync(plan, task, cancellationToken),
-            SortRunsStage or CompactStage => _publisher.Optimizer.RunTaskAsync(plan, task, cancellationToken),
-            ConvertStage => Converter.RunTaskAsync(plan, task, cancellationToken),
-            var stage => throw new NotSupportedException($"There are no tasks for a {stage.GetType().Name}."),
+            _ => Sessions.WithMemoryAsync(plan, () => RunOutputTaskAsync(plan, task, cancellationToken), cancellationToken),
         },
         cancellationToken);
+
+    private Task<TaskReport> RunOutputTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct) => plan.StageOf(task) switch
+    {
+        WriteStage => _partitioned.WriteAsync(plan, task, ct),
+        RewriteStage => _publisher.Changes.RunTaskAsync(plan, task, ct),
+        SortRunsStage or CompactStage => _publisher.Optimizer.RunTaskAsync(plan, task, ct),
+        ConvertStage => Converter.RunTaskAsync(plan, task, ct),
+        var stage => throw new NotSupportedException($"There are no tasks for a {stage.GetType().Name}."),
+    };
 
     /// <summary>Makes one state of several.</summary>
     public Task<TaskReport> RunMergeTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>

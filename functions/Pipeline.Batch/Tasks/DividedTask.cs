@@ -73,7 +73,7 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
             try
             {
                 using var folder = TaskFolder.Create();
-                using var session = TaskSessions.Open(plan.Options, folder, time);
+                using var session = TaskSessions.Open(plan.Options with { MemoryPerTask = whole.Session.MemoryLimit }, folder, time);
                 var input = new TaskInput(session, folder);
                 await addTables(input, part);
                 session.Confine(file);
@@ -82,7 +82,7 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
                 whole.CountPart(input.Report);
                 made.Add(file);
             }
-            catch (SqlMemoryException e) when (!e.MayHeal && part.Of < maxParts)
+            catch (SqlMemoryException) when (part.Of < maxParts)
             {
                 foreach (var half in part.Halves.Reverse())
                     waiting.Push(half);

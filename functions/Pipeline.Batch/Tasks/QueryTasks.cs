@@ -16,7 +16,7 @@ internal sealed class QueryTasks(
             return await (stage.Block.Unaggregated is { } rows
                 ? EmitStatesOrRowsAsync(plan, task, stage, rows, ct) : EmitOwnQueryAsync(plan, task, stage, ct));
         }
-        catch (SqlMemoryException e) when (!e.MayHeal)
+        catch (SqlMemoryException)
         {
             return await EmitAsync(
                 plan, task, DividedTask.LastStep(stage.Block), input => divided.AddStatesAsync(input, plan, task, ct), ct);
@@ -36,7 +36,7 @@ internal sealed class QueryTasks(
         {
             return await EmitAsync(plan, task, plan.FinalSql, input => sorted.AddRangeAsync(input, plan, task, TaskPart.Whole, ct), ct);
         }
-        catch (SqlMemoryException e) when (!e.MayHeal)
+        catch (SqlMemoryException)
         {
             return await EmitAsync(plan, task, SortedResult.RowsOf(plan).Sql, input => divided.AddSortedAsync(input, plan, task, ct), ct);
         }
@@ -49,7 +49,7 @@ internal sealed class QueryTasks(
         {
             return await WriteAsync(block.MergeSql, input => inputs.AddStatesAsync(input, plan, task, TaskPart.Whole, ct));
         }
-        catch (SqlMemoryException e) when (!e.MayHeal && block.PartOf(0, 1) is not null)
+        catch (SqlMemoryException) when (block.PartOf(0, 1) is not null)
         {
             return await WriteAsync(DividedTask.LastStep(block), input => divided.AddMergedAsync(input, plan, task, ct));
         }
@@ -126,7 +126,7 @@ internal sealed class QueryTasks(
                     files.AddRange(await session.WritePartitionsAsync(sql(pass, passes), columns, folder, ct, areSmall));
                 return files;
             }
-            catch (SqlMemoryException e) when (!e.MayHeal && !isRandom && passes < partitions)
+            catch (SqlMemoryException) when (!isRandom && passes < partitions)
             {
                 // Fewer partitions at a time.
             }
@@ -142,7 +142,7 @@ internal sealed class QueryTasks(
         {
             return await WriteAsync(sql, input => inputs.AddAsync(input, plan, output.Run, names, ct));
         }
-        catch (SqlMemoryException e) when (!e.MayHeal)
+        catch (SqlMemoryException)
         {
             if (await GroupedStep.DivideAsync(sql, plan.BlocksOf(names), plan.SchemasOf(names), ct) is not { } step)
                 throw;

@@ -26,7 +26,7 @@ public sealed partial class DuckDbSession : IDisposable
 
     private DuckDbSession(DuckDbSessionOptions options, TimeProvider time)
     {
-        _options = options;
+        _options = options with { MemoryLimitBytes = Math.Min(options.MemoryLimitBytes, InstanceMemory.Shared.MaxLease) };
         _time = time;
     }
 

@@ -68,10 +68,10 @@ internal static class MemoryCeiling
         }
     }
 
-    // What the machine has left, or the container, whose limit .NET knows; a limit that .NET was given counts as one.
+    // What the machine has left, or the process of its part of the instance.
     private static long Free() => Math.Min(
         (Kilobytes("/proc/meminfo", "MemAvailable:") + Kilobytes("/proc/meminfo", "SwapFree:")) * 1024,
-        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - Environment.WorkingSet);
+        InstanceMemory.Shared.ProcessBytes - Environment.WorkingSet);
 
     private static long Kilobytes(string file, string name)
     {

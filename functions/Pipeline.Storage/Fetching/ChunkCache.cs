@@ -5,7 +5,7 @@ namespace Pipeline.Storage;
 /// A file that a log names never changes, so no entry becomes wrong. But it may outlive a file that an erasure has deleted, so only a
 /// reader whose version of the table has just been resolved may use the cache.
 /// </remarks>
-internal sealed class ChunkCache(long maxBytes)
+internal sealed class ChunkCache(long maxBytes) : IMemoryHolder
 {
     public const long DefaultBytes = 64 << 20;
 
@@ -67,6 +67,8 @@ internal sealed class ChunkCache(long maxBytes)
                 Remove(cached);
         }
     }
+
+    public void Shrink() => Evict("");
 
     /// <summary>Leaves most of its memory to a task while that runs.</summary>
     public async Task<T> YieldToAsync<T>(Func<Task<T>> task)

@@ -31,7 +31,7 @@ public sealed class FooterReader : IDisposable
         : this(store) => _expiry = time.CreateTimer(_ => Expire(), null, s_lifetime, s_lifetime);
 
     /// <summary>The column chunks of the same files.</summary>
-    internal ChunkCache Chunks { get; init; } = new(ChunkCache.DefaultBytes);
+    internal ChunkCache Chunks { get; init; } = InstanceMemory.Shared.Track(new ChunkCache(ChunkCache.DefaultBytes));
 
     /// <summary>Reads a file's footer.</summary>
     /// <exception cref="CorruptParquetException">The file is no whole Parquet file, or uses what cannot be read.</exception>

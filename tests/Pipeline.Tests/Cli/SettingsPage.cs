@@ -76,6 +76,8 @@ internal static class SettingsPage
         ("`PipelineQueryCache`", "memory for the results of recent queries, on each instance. `0` turns the cache off", "`64MB`"),
         ("`PipelineSpillLimit`", "max data that a task may spill. The templates set it, as Azure does not expose the disk quota",
             "90% of the free space"),
+        ("`PipelineHostMemory`", "the part of an instance's memory that the app leaves to other processes, such as the Functions host",
+            "`400MB` on Azure; otherwise 0"),
         ("`PipelineTaskDisk`", "the temporary disk of an instance. A job is rejected if one of its tasks is certain to fetch more",
             "`800MB` on Azure; otherwise no limit"),
         (Keys("PipelinePrices"), "the prices of `plan --cost`, and their label", "East US list prices"),

@@ -10,7 +10,7 @@ internal static class KnownSettings
     public static IReadOnlyList<string> Values { get; } =
     [
         "PipelineHub1", "PipelineHub2", "PipelineHub3", "PipelineHub4", "PipelineShuffleHub", "PipelineConsumerGroup", "PipelineReplayGroup",
-        "PipelineQueryCache", "PipelineEntraLookupClientId", "PipelineTaskDisk", "PipelineStreamMemory",
+        "PipelineQueryCache", "PipelineEntraLookupClientId", "PipelineTaskDisk", "PipelineStreamMemory", "PipelineHostMemory",
         "PipelineUploadHub", "PipelineDefaultRole", "PipelineSignIn", "PipelineEntraRequired", "PipelineWebhookHosts", "PipelineRegion", "PipelineStuckAfter", "PipelineSpillLimit", "PipelineJobRetention", "PipelineResultRetention", "PipelineQuarantineRetention",
         "PipelineCompactionMinFiles", "PipelineCompactionTargetSize", "PipelineCompactionGrace", "PipelineDatasetRetention", "PipelineStreamCommitInterval",
         "PipelineDataRetentionDays", "PipelineCommandPrograms", "PipelineCommandRole", "PipelineLabels", "PipelineMaxSlots",

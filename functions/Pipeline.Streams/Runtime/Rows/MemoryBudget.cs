@@ -22,7 +22,7 @@ internal sealed class MemoryBudgetException(string message) : Exception(message)
 /// </summary>
 /// <param name="memoryBytes">The budget.</param>
 /// <param name="spillBytes">How much all of them may spill; null for as much as the disk holds.</param>
-internal sealed class MemoryBudget(long memoryBytes, long? spillBytes)
+internal sealed class MemoryBudget(long memoryBytes, long? spillBytes) : IMemoryHolder
 {
     public const string Setting = "PipelineStreamMemory";
 
@@ -43,13 +43,20 @@ internal sealed class MemoryBudget(long memoryBytes, long? spillBytes)
     private long _smallBytes;
     private int _largeStates;
 
+    public long Bytes => _total.InMemory;
+
     /// <exception cref="InvalidOperationException">The setting is no size.</exception>
     public static MemoryBudget Read(IConfiguration configuration)
     {
         var bytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / ShareOfInstance;
         if (configuration[Setting] is { Length: > 0 } text && !(ByteSize.TryParse(text, out bytes) && bytes >= MinLimit))
             throw new InvalidOperationException($"The setting {Setting} is '{text}'; it must be a size of at least 128MB.");
-        return new MemoryBudget(bytes, SpillLimit.Usual);
+        return InstanceMemory.Shared.Track(new MemoryBudget(bytes, SpillLimit.Usual));
+    }
+
+    public void Shrink()
+    {
+        // A state cannot be dropped. It spills at its next tick, if leases have lowered its limit.
     }
 
     /// <summary>Begins to count a partition.</summary>
@@ -63,7 +70,8 @@ internal sealed class MemoryBudget(long memoryBytes, long? spillBytes)
     /// <summary>The memory that an engine may use now. One share more than there are large states is left for transient work.</summary>
     public long Limit()
     {
-        lock (_gate) return Math.Max(MinLimit, (memoryBytes - _smallBytes) / (_largeStates + 1));
+        var available = Math.Min(memoryBytes, InstanceMemory.Shared.Capacity - InstanceMemory.Shared.Leased);
+        lock (_gate) return Math.Max(MinLimit, (available - _smallBytes) / (_largeStates + 1));
     }
 
     /// <exception cref="MemoryBudgetException">The stream has to stop, or stay stopped.</exception>
