@@ -12,7 +12,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     [Function(nameof(PlanBatch))]
     public async Task<BatchShape> StartBatch([ActivityTrigger] JobRun run, CancellationToken cancellationToken)
     {
-        var (shape, first) = await ObserveAsync(run, mayCommit: true, cancellationToken);
+        var (shape, first) = await PlanAsync(run, mayCommit: true, cancellationToken);
         if (first is null) return shape;
         try
         {
@@ -27,9 +27,9 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
 
     /// <summary>Only plans the job and writes the plan.</summary>
     public async Task<BatchShape> PlanBatch(JobRun run, CancellationToken cancellationToken) =>
-        (await ObserveAsync(run, mayCommit: false, cancellationToken)).Shape;
+        (await PlanAsync(run, mayCommit: false, cancellationToken)).Shape;
 
-    private Task<(BatchShape Shape, FirstAttempt? First)> ObserveAsync(JobRun run, bool mayCommit, CancellationToken cancellationToken) =>
+    internal Task<(BatchShape Shape, FirstAttempt? First)> PlanAsync(JobRun run, bool mayCommit, CancellationToken cancellationToken) =>
         JobTask.ObserveAsync(run.JobId, "plan", async report =>
         {
             var planned = await new PlanTask(specs, planner, plans, runner, time).RunAsync(run, mayCommit, cancellationToken);
@@ -64,7 +64,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         RunFinalAsync(run, null, cancellationToken);
 
     // A first attempt has just checked for a cancellation, while it stored the plan.
-    private Task<BatchOutcome> RunFinalAsync(JobRun run, FirstAttempt? first, CancellationToken cancellationToken) =>
+    internal Task<BatchOutcome> RunFinalAsync(JobRun run, FirstAttempt? first, CancellationToken cancellationToken) =>
         GuardAsync(run, plan => Enumerable.Range(0, plan.Stages.Count),
             async (plan, token) =>
             {

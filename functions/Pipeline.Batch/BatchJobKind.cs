@@ -22,8 +22,9 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
     /// <inheritdoc/>
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
     {
-        if (await planner.CheckAsync(spec, cancellationToken) is { MayPrecedeJob: true } plan)
-            spec.Keep(plan);
+        var plan = await planner.CheckAsync(spec, cancellationToken);
+        if (plan.MayPrecedeJob) spec.Keep(plan);
+        await InlineStatements.MarkAsync(spec, plan, spec.CatalogOf(planner.Datasets).Relations, cancellationToken);
     }
 
     /// <inheritdoc/>

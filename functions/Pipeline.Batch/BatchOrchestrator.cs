@@ -22,11 +22,12 @@ public static class BatchOrchestrator
     {
         var first = context.StartRun(job) with { Restarts = job.Restarts?.Count };
         var run = first with { StartedAt = null };
-        var progress = new BatchProgress(context);
+        var progress = new BatchProgress(context.SetCustomStatus);
         progress.Planning();
         BatchShape shape;
         try
         {
+            if (job.IsInlineIn(context.InstanceId) && await AdoptAsync(context, first) is { } output) return output;
             shape = await context.CallActivityAsync<BatchShape>(nameof(BatchActivities.PlanBatch), first, JobOrchestration.Retries);
         }
         catch (TaskFailedException e)
@@ -87,6 +88,16 @@ public static class BatchOrchestrator
         return sum;
     }
 
+    // Ends the job as its request has. Returns null if that has handed it over.
+    private static async Task<JobOutput?> AdoptAsync(TaskOrchestrationContext context, JobRun run)
+    {
+        var outcome = await context.CallActivityAsync<InlineOutcome>(
+            nameof(InlineActivities.AwaitInlineRun), run, JobOrchestration.Retries);
+        if (outcome.State is not { } state) return null;
+        context.SetCustomStatus(state);
+        return outcome.Output ?? throw new JobFailedException(state.Error!);
+    }
+
     private static async Task<BatchOutcome> RunFinalAsync(
         TaskOrchestrationContext context, JobRun run, string name, BatchProgress progress, BatchOutcome? known = null)
     {
@@ -101,7 +112,7 @@ public static class BatchOrchestrator
                     nameof(BatchActivities.RunFinalTask), run, final, retried => retried is { IsUnfinished: false, Report.Error: null });
             }
 
-            progress.Done(name, (final.IsWrittenBefore ? final.Report with { Rows = 0, Bytes = 0 } : final.Report).Of(name));
+            progress.Done(name, final);
             return final;
         }
         catch (TaskFailedException e)

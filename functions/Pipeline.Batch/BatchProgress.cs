@@ -1,12 +1,11 @@
 using System.Globalization;
-using Microsoft.DurableTask;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>Keeps a batch job's progress and shows it as the orchestration's custom status.</summary>
-internal sealed class BatchProgress(TaskOrchestrationContext context)
+/// <summary>Keeps a batch job's progress and shows each change.</summary>
+internal sealed class BatchProgress(Action<JobState> show)
 {
     // A custom status may have 16 KB.
     private const int MostStagesWithFigures = 20;
@@ -67,6 +66,9 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
         Show();
     }
 
+    public void Done(string stage, BatchOutcome final) =>
+        Done(stage, (final.IsWrittenBefore ? final.Report with { Rows = 0, Bytes = 0 } : final.Report).Of(stage));
+
     public void Done(string stage, TaskReport report, bool isShuffle = false)
     {
         _sum = _sum.Add(report);
@@ -84,8 +86,12 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
     }
 
     /// <summary>Shows why the job fails, and gives the exception to end it with.</summary>
-    public JobFailedException Fail(JobError error, string? stage = null) =>
-        context.Fail(_progress with { Stage = stage ?? _progress.Stage }, error, Tasks());
+    public JobFailedException Fail(JobError error, string? stage = null)
+    {
+        error = JobOrchestration.Truncate(error);
+        show(new JobState(_progress with { Stage = stage ?? _progress.Stage }, error, Tasks()));
+        return new JobFailedException(error);
+    }
 
     public JobOutput Output(BatchOutcome final, long planMs)
     {
@@ -121,7 +127,7 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
         };
     }
 
-    private void Show() => context.SetCustomStatus(new JobState(_progress, Tasks: Tasks()));
+    private void Show() => show(new JobState(_progress, Tasks: Tasks()));
 
     private JobTasks? Tasks() => _stages.Count == 0 ? null : new JobTasks([.. _stages.Select(WithFigures)], [.. (_sum.Slowest ?? []).Select(WithReason)]);
 

@@ -49,6 +49,8 @@ public static class BatchServices
             new BatchScoring(provider.GetRequiredService<IRowScorers>()) { Notifier = provider.GetService<IDriftNotifier>() })
         .AddSingleton(QueryPlanner.Create)
         .AddSingleton<DividedTask>()
+        .AddSingleton<IInlineRunner>(provider => new InlineStatements(
+            ActivatorUtilities.CreateInstance<BatchActivities>(provider), provider.GetRequiredService<TimeProvider>()))
         .AddSingleton<FunctionRunner>()
         .AddSingleton(provider =>
         {

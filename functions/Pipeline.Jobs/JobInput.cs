@@ -43,5 +43,12 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal JobError? Rejection { get; init; }
 
+    /// <summary>Whether its request makes the first attempt: see <see cref="InlineRuns"/>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsInline { get; init; }
+
     internal JobShare? Share => JobSlots.ShareOf(FirstWindow > 0, Id, Owner, Priority);
+
+    /// <summary>The same for an orchestration. The task hub's restart copies the input to another run.</summary>
+    internal bool IsInlineIn(string instanceId) => IsInline && RunSeed is not null && instanceId == Id;
 }

@@ -13,17 +13,18 @@ internal static class JobMetadata
         metadata.SerializedCustomStatus is null or "null" ? null : metadata.ReadCustomStatusAs<JobState>();
 
     /// <summary>The job, without what only storage and the queue know of it.</summary>
-    public static JobView ViewOf(OrchestrationMetadata metadata, string kind, JobInput? input, JobState? state)
+    public static JobView ViewOf(OrchestrationMetadata metadata, string kind, JobInput? input, JobState? state, InlineOutcome? ended = null)
     {
         var status = StatusOf(metadata.RuntimeStatus);
+        if (ended is not null) (state, status) = (ended.State, ended.Output is null ? JobStatus.Failed : JobStatus.Completed);
         if (status == JobStatus.Failed && state?.Error is { IsCancellation: true }) status = JobStatus.Canceled;
-        var output = status == JobStatus.Completed ? metadata.ReadOutputAs<JobOutput>() : null;
+        var output = status == JobStatus.Completed ? ended?.Output ?? metadata.ReadOutputAs<JobOutput>() : null;
         if (output is not null && input?.Warnings is { } warnings)
             output = output with { Warnings = [.. warnings.Union(output.Warnings ?? [])] };
         var error = status == JobStatus.Failed ? state?.Error ?? ErrorOf(metadata) : null;
         return new JobView(
-            metadata.InstanceId, kind, input?.Name ?? "", status, SubmittedAt(metadata), metadata.LastUpdatedAt, state?.Progress, output,
-            error, state?.Tasks)
+            metadata.InstanceId, kind, input?.Name ?? "", status, SubmittedAt(metadata), state?.EndedAt ?? metadata.LastUpdatedAt,
+            state?.Progress, output, error, state?.Tasks)
         {
             Owner = input?.Owner?.Name,
         };

@@ -27,6 +27,12 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>Completes specs; null for none.</summary>
     internal ISpecExpander? Expander { get; init; }
 
+    /// <summary>Runs small jobs in their requests; null for none.</summary>
+    internal Lazy<IInlineRunner?>? InlineRunner { get; init; }
+
+    /// <summary>Knows how those have ended.</summary>
+    internal InlineRuns Inline => LazyInitializer.EnsureInitialized(ref field, () => new InlineRuns(store, time, Observer));
+
     /// <summary>Runs schedules and subscriptions as their owners.</summary>
     internal Owners Owners { get; init; } = new(users: null);
 
@@ -68,15 +74,15 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>The same for a query that has become a job, with the names that its request has resolved.</summary>
     internal Task<(string Id, string Kind)> SubmitQueryAsync(
         DurableTaskClient client, ReadOnlyMemory<byte> json, DatasetCatalog catalog, CancellationToken ct, string? id = null) =>
-        StartAsync(client, Read(json, catalog), id ?? AnalystJobs.NewId(time.GetUtcNow()), null, ct);
+        StartAsync(client, Read(json, catalog), id ?? AnalystJobs.NewId(time.GetUtcNow()), null, ct, isIdGenerated: true);
 
     private async Task<(string Id, string Kind)> StartAsync(
         DurableTaskClient client, (JobSpec, ReadOnlyMemory<byte>) sent, string? id, Resumption? resumed,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, bool isIdGenerated = false)
     {
         var (spec, json) = await ExpandAsync(sent, cancellationToken);
         // A generated id is nobody else's.
-        var isNewId = (id ?? spec.Id) is null;
+        var isNewId = id is null ? spec.Id is null : isIdGenerated;
         id ??= spec.Id ?? JobId.New(time.GetUtcNow());
         if (!isNewId) await RefuseExistingAsync(client, id, cancellationToken);
         var now = time.GetUtcNow();
@@ -94,9 +100,13 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             Priority = spec.Priority,
             Warnings = warnings,
             FirstWindow = (Queue as SlotLedger)?.FirstWindow ?? 0,
+
+            // Two requests with the same id could both be scheduled, and would each make a run of their own.
+            IsInline = !Topology.IsSingleProcess && isNewId && Caller.Current is not null && InlineRunner?.Value?.Accepts(spec) == true,
         };
-        await client.ScheduleNewOrchestrationInstanceAsync(
+        var scheduled = client.ScheduleNewOrchestrationInstanceAsync(
             _kinds[spec.Kind].Orchestrator, input, new StartOrchestrationOptions(id), cancellationToken);
+        await (input.IsInline ? Inline.RunAsync(InlineRunner!.Value!, input, scheduled, cancellationToken) : scheduled);
         return (id, spec.Kind);
     }
 
@@ -353,6 +363,11 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         await AuditScope.FlushAsync();
         if (job.Status is not (JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled))
             throw new ConflictException($"Job '{id}' is {job.Status}. Cancel it before deleting it.");
+        // Without its files, the orchestration of a job that has ended in its request would run it again.
+        if (!Topology.IsSingleProcess && await client.GetInstanceAsync(id, cancellationToken) is { IsCompleted: false }
+            && !await PatientlyAsync(token => client.WaitForInstanceCompletionAsync(id, token), cancellationToken))
+            throw new ConflictException($"Job '{id}' has just ended, and the task hub has not recorded that yet. Delete it in a minute.");
+
         // What a cancellation cleans up, it finds by the spec.
         var cleanup = OrchestrationId.Of("cleanup", id);
         if (await client.GetInstanceAsync(cleanup, getInputsAndOutputs: false, cancellationToken) is { IsCompleted: false }
@@ -438,6 +453,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         if (_kinds.Values.Of(metadata) is not { } kind)
             return null;
         var (input, state) = (metadata.ReadInputAs<JobInput>(), JobMetadata.StateOf(metadata));
+        if (state?.EndedAt is null && await Inline.FindAsync(metadata, input, cancellationToken) is { } ended)
+            return JobMetadata.ViewOf(metadata, kind.Kind, input, state, ended);
         var job = JobMetadata.ViewOf(metadata, kind.Kind, input, state);
         if (job.Status == JobStatus.Running && state?.LiveRun is { } run)
             job = await LiveProgress.ApplyAsync(store, job, run, cancellationToken);

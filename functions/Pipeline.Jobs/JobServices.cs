@@ -17,6 +17,7 @@ public static class JobServices
         {
             Topology = provider.GetService<Topology>() ?? Topology.Distributed,
             Expander = provider.GetService<ISpecExpander>(),
+            InlineRunner = new Lazy<IInlineRunner?>(provider.GetService<IInlineRunner>),
             Observer = provider.GetService<IJobObserver>(),
             Queue = provider.GetRequiredService<SlotLedger>() is { IsInUse: true } ledger ? ledger : provider.GetService<ITaskQueue>(),
             Owners = new Owners(provider.GetService<UserStore>(), provider.GetService<AccessSettings>(), CreateDirectory(provider)),

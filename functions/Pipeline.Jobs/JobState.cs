@@ -15,4 +15,8 @@ public sealed record JobState(JobProgress Progress, JobError? Error = null, JobT
     /// <summary>The states of a workflow's steps: see <see cref="StepState"/>.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Steps { get; init; }
+
+    /// <summary>When the job ended, if that was before its orchestration did.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal DateTimeOffset? EndedAt { get; init; }
 }
