@@ -194,7 +194,16 @@ var warm = map(filter(split(alwaysReady, ','), entry => contains(entry, '=')), e
 var dataContainers = ['access', 'audit', 'catalog', 'datasets', 'grid-secrets', 'jobs', 'models', 'quarantine', 'queries', 'releases', 'results', 'schedules', 'stream-alerts', 'streams', 'subject-secrets']
 
 // What is rewritten many times a minute, and keys of which no earlier version may stay.
-var workingContainers = ['grid', 'monitoring', 'pseudonym-keys', 'slots', 'stream-orders', 'stream-state', 'subject-requests']
+var workingContainers = [
+  'grid'
+  'monitoring'
+  'pseudonym-keys'
+  'shuffles'
+  'slots'
+  'stream-orders'
+  'stream-state'
+  'subject-requests'
+]
 
 resource group 'Microsoft.Resources/resourceGroups@2025-04-01' = {
   name: '${abbreviations.resourcesResourceGroups}${environmentName}'
