@@ -33,9 +33,13 @@ internal sealed class FileUpload : HttpContent
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
         var buffer = new byte[128 * 1024];
-        int read;
-        for (var left = _length; left > 0 && (read = await _file.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, left)), cancellationToken)) > 0; left -= read)
+        for (var left = _length; left > 0;)
         {
+            var read = await _file.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, left)), cancellationToken);
+
+            // The app could not tell that a chunked body has ended early.
+            if (read == 0) throw new IOException($"The file {_file.Name} was truncated during its upload.");
+            left -= read;
             await stream.WriteAsync(buffer.AsMemory(0, read), cancellationToken);
             _onBytes(read);
         }

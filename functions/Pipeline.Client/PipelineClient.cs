@@ -14,6 +14,9 @@ public partial class PipelineClient : IDisposable
     // Enough for the slowest answer of a healthy app (a plan over many footers); files have no limit.
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromMinutes(5);
 
+    // The Functions host buffers a body that declares its length, at four times that size. It streams a chunked one.
+    private const int MaxDeclaredBytes = 1 << 20;
+
     private readonly HttpClient _http;
     private readonly IClientFaults _faults;
 
@@ -100,6 +103,7 @@ public partial class PipelineClient : IDisposable
             request.Headers.Add("Prefer", "respond-async");
         // An app that refuses a file says so before its bytes are sent.
         request.Headers.ExpectContinue = isFile;
+        if (body?.Headers.ContentLength > MaxDeclaredBytes) request.Headers.TransferEncodingChunked = true;
         try
         {
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token).ConfigureAwait(false);

@@ -14,6 +14,8 @@ TIMEOUT_SECONDS = 300
 RETRY_SECONDS = 120
 MAX_BACKOFF_SECONDS = 5
 TRANSIENT_STATUSES = (429, 502, 503, 504)
+# The Functions host buffers a body that declares its length, at four times that size. It streams a chunked one.
+MAX_DECLARED_BYTES = 1 << 20
 
 
 @dataclass(frozen=True)
@@ -65,6 +67,8 @@ class Connection:
         if not isinstance(body, bytes | None):
             body = json.dumps(body, default=_to_json, allow_nan=False).encode()
             headers["Content-Type"] = "application/json"
+        if body is not None and len(body) > MAX_DECLARED_BYTES:
+            headers["Transfer-Encoding"] = "chunked"
         try:
             with self._opener.open(urllib.request.Request(url, body, headers, method=method), timeout=TIMEOUT_SECONDS) as received:
                 response = Response(received.status, received.read(), received.headers.get("Location", ""))

@@ -5,8 +5,8 @@ import { h } from "../dom.js";
 import { count } from "../format.js";
 import { shown } from "./rows.js";
 
-// Text can be read without its end. All else is sent whole, as far as one request can carry it.
-const CUT = 4 << 20, MOST = 100 << 20, cuttable = /\.(csv|tsv|tab|psv|jsonl|ndjson)$/i;
+// Text can be read without its end. All else is sent whole, as far as the Functions host can afford to buffer it.
+const CUT = 4 << 20, MOST = 16 << 20, cuttable = /\.(csv|tsv|tab|psv|jsonl|ndjson)$/i;
 const isText = /\.(csv|tsv|tab|psv)(\.\w+)?$/i, isExcel = /\.(xlsx|xls|xlsb)$/i;
 const types = ["VARCHAR", "BIGINT", "DOUBLE", "DECIMAL(18,2)", "BOOLEAN", "DATE", "TIMESTAMP"];
 

@@ -7,8 +7,8 @@ import { bar, toast } from "./common.js";
 import { filePreview, said } from "./preview.js";
 import { sha256 } from "./sha256.js";
 
-// A larger file goes in parts.
-const PART = 32 << 20;
+// A larger file goes in parts. A browser declares the length of a body, so the Functions host buffers it at four times its size.
+const PART = 8 << 20;
 const tables = /\.(parquet|csv|tsv|tab|psv|json|jsonl|ndjson|avro|xlsx|xls|xlsb|arrow|feather|ipc)(\.(gz|zst|zip))?$|\.zip$/i;
 
 // A folder that is dropped is read to its leaves; its own name is the dataset's, so it is left out of the paths.
