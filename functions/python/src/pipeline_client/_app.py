@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, NoReturn, Unpack, overload
 import pyarrow as pa
 
 from ._discovery import find_local_app
+from ._entra import Credential, Tokens
 from ._errors import warn
 from ._frames import INDEX_WARNING, check_frame, from_arrow, loses_index, to_arrow
 from ._http import Connection
@@ -30,18 +31,28 @@ def connect(
     key: str | None = None,
     *,
     root: str | os.PathLike[str] | None = None,
+    client_id: str | None = None,
+    credential: Credential | None = None,
     progress: bool | Callable[[Progress], None] = True,
 ) -> "App":
     """Connects to the app at `url`, in the folder `root`, at PIPELINE_URL, or in the nearest folder named .pipeline.
 
     The key defaults to PIPELINE_KEY, or that of the local app. `progress` turns the status line off, or replaces it with a callback.
+
+    Without a key, it signs in to the Entra app registration `client_id` or PIPELINE_ENTRA_CLIENT_ID. The default `credential` is
+    DefaultAzureCredential.
     """
     url = url or (None if root else os.environ.get("PIPELINE_URL"))
-    key = key or os.environ.get("PIPELINE_KEY")
+    wants_entra = bool(client_id or credential)
+    client_id = client_id or os.environ.get("PIPELINE_ENTRA_CLIENT_ID") or "none"
+    if wants_entra and (key or not url or client_id == "none"):
+        raise ValueError("To sign in with Entra, pass the app's url and client_id, and no key.")
+    key = None if wants_entra else key or os.environ.get("PIPELINE_KEY")
+    tokens = Tokens(credential, client_id) if url and not key and client_id != "none" else None
     if not url:
         url, local_key = find_local_app(Path(root) if root else None)
         key = key or local_key
-    connection = Connection(url, key)
+    connection = Connection(url, key, tokens)
     connection.send_once("GET", "me")
     return App(Jobs(connection, progress))
 

@@ -8,6 +8,7 @@ import urllib.request
 from dataclasses import dataclass
 from typing import Any
 
+from ._entra import Tokens
 from ._errors import PipelineError, RequestError, warn
 
 TIMEOUT_SECONDS = 300
@@ -29,14 +30,17 @@ class Response:
 
 
 class Connection:
-    """Sends requests with a key. It follows no redirect, which would pass the key on."""
+    """Sends requests with a key or a token. It follows no redirect, which would pass those on."""
 
-    def __init__(self, url: str, key: str | None) -> None:
+    def __init__(self, url: str, key: str | None, tokens: Tokens | None = None) -> None:
         parts = urllib.parse.urlsplit(url)
         if parts.scheme not in ("http", "https"):
             raise ValueError(f"The app's URL must start with http:// or https://, but is {url!r}.")
         self.url = url.rstrip("/")
         self.is_local = parts.hostname in ("localhost", "127.0.0.1", "::1")
+        if tokens and parts.scheme != "https" and not self.is_local:
+            raise ValueError(f"An Entra token is sent only over https://, but the app's URL is {url!r}.")
+        self._tokens = tokens
         self._headers = {"x-functions-key": key.strip()} if key else {}
         self._opener = urllib.request.OpenerDirector()
         self._opener.add_handler(urllib.request.ProxyHandler({} if self.is_local else None))
@@ -64,6 +68,8 @@ class Connection:
         """Sends bytes as they are, and any other body as JSON."""
         url = f"{self.url}/api/{urllib.parse.quote(path)}?{urllib.parse.urlencode(query)}"
         headers = {**self._headers, "Content-Type": "application/octet-stream", "Prefer": "respond-async"}
+        if self._tokens:
+            headers["Authorization"] = f"Bearer {self._tokens.get()}"
         if not isinstance(body, bytes | None):
             body = json.dumps(body, default=_to_json, allow_nan=False).encode()
             headers["Content-Type"] = "application/json"
@@ -101,5 +107,5 @@ def _rejection(response: Response) -> RequestError:
         details = [error["detail"] for error in problem.get("errors") or ()] or [problem["detail"]]
         return RequestError("\n".join(details), response.status, problem.get("code"))
     except (ValueError, KeyError, AttributeError):
-        advice = "Pass a valid key, or set PIPELINE_KEY." if response.status == 401 else "Check the app's URL."
+        advice = "Pass a valid key or client_id, or set PIPELINE_KEY." if response.status == 401 else "Check the app's URL."
         return RequestError(f"The response has the status {response.status}. {advice}", response.status)

@@ -76,6 +76,7 @@ class MapJob:
             warn([f"The tasks do not get your environment variables. Pass {', '.join(lacking)} in the option env."])
         self._name = re.sub(r"[^A-Za-z0-9_]", "", getattr(function, "__name__", "")).strip("_")[:40] or "function"
         python = options.get("python", sys.executable if jobs.connection.is_local else "python3")
+        self._is_own_python = jobs.connection.is_local and python == sys.executable
         mode = options.get("mode", "fail")
         self._spec: Json = {
             "kind": "command",
@@ -92,6 +93,8 @@ class MapJob:
             self._schema, self._is_appended = existing.schema, True
 
     def over_query(self, inputs: Groups | Batches, query: str, parameters: Mapping[str, object] | None, distribute: Json) -> MapResult:
+        if not self._is_own_python:
+            self._probe(inputs)
         distribute = {**distribute, "temporary": True} | ({} if self._tasks is None else {"tasks": self._tasks})
         spec = {"kind": "batch", "name": f"{self._name}-input", "query": query, "parameters": dict(parameters or {})}
         query_id = self._jobs.submit({**spec, "distribute": distribute})
@@ -103,6 +106,8 @@ class MapJob:
         return self._run(inputs, {"result": query_id}, {}, LogFollower(self._jobs, self._name, output["rows"], "rows"))
 
     def over_files(self, files: list[Path]) -> MapResult:
+        if not self._is_own_python:
+            self._probe(Files([]))
         sizes = {file: file.stat().st_size for file in files}
         slots = (os.cpu_count() or 1) if self._jobs.connection.is_local else REMOTE_FILE_TASKS
         count = min(len(sizes), max(self._tasks or slots, sum(sizes.values()) // FILE_TASK_BYTES + 1))
@@ -117,7 +122,20 @@ class MapJob:
             contents[path] = file
         return self._run(Files(by_task), {"count": count}, contents, LogFollower(self._jobs, self._name, len(sizes), "files"))
 
-    def _run(self, inputs: Groups | Batches | Files, each: Json, files: Contents, follower: LogFollower) -> MapResult:
+    def _probe(self, inputs: Groups | Batches | Files) -> None:
+        """Loads the function in one task. The instance that takes requests cannot tell what those that run tasks have installed."""
+        *program, _ = self._spec["command"]
+        spec = {name: value for name, value in self._spec.items() if name != "output"}
+        spec |= {"name": f"{self._name}-check", "command": [*program, protocol.PROBE], "retries": 0}
+        job_id = self._submit(spec, inputs, {})
+        try:
+            self._jobs.wait(job_id, lambda _: None)
+        except JobError as error:
+            explained = self._explain(error)
+            explained.add_note(f"No rows were read. The app's machines need {program[0]} with pyarrow, cloudpickle and your imports.")
+            raise explained from None
+
+    def _submit(self, spec: Json, inputs: Groups | Batches | Files, files: Contents) -> str:
         function = self._function
         work = Work(inputs, function.pickle, sys.version_info[:2], function.sources, self._schema, self._is_appended)
         # What changes most often comes last, so that the chunks before it are not sent again.
@@ -130,7 +148,10 @@ class MapJob:
         }
         # A glob that starts with a folder's name may mean a dataset, which would become a source of the table.
         globs = [f"*{protocol.CODE_FOLDER}/**", *([f"*{protocol.INPUTS_FOLDER}/{{task}}"] if files else [])]
-        job_id = self._jobs.submit({**self._spec, "each": each, "files": globs, "snapshot": send_snapshot(self._jobs, contents)})
+        return self._jobs.submit({**spec, "files": globs, "snapshot": send_snapshot(self._jobs, contents)})
+
+    def _run(self, inputs: Groups | Batches | Files, each: Json, files: Contents, follower: LogFollower) -> MapResult:
+        job_id = self._submit({**self._spec, "each": each}, inputs, files)
         try:
             statistics = self._jobs.wait(job_id, follower)["statistics"]
         except JobError as error:

@@ -17,6 +17,8 @@ ERROR_FILE = "function-error.txt"
 DONE_FILE = "function-finished"
 # A task's only other artifact, so the job's count of files shows it. The log could lose a warning.
 LOST_INDEX_FILE = f"{DONE_FILE}-without-index"
+# In place of a task's number: only load the function.
+PROBE = "probe"
 PROGRESS_PREFIX = "pipeline progress: "
 
 

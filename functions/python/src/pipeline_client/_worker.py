@@ -14,7 +14,7 @@ from typing import Any
 
 from ._frames import loses_index, to_arrow
 from ._inputs import open_reader
-from ._protocol import DONE_FILE, ERROR_FILE, LOST_INDEX_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROGRESS_PREFIX, WORK_FILE, Work
+from ._protocol import DONE_FILE, ERROR_FILE, LOST_INDEX_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROBE, PROGRESS_PREFIX, WORK_FILE, Work
 from ._results import ResultWriter
 
 
@@ -29,7 +29,11 @@ def main() -> None:
     # The function may change the current folder.
     folder = Path.cwd()
     try:
-        _run(pickle.loads((folder / WORK_FILE).read_bytes()), int(sys.argv[1]), folder)
+        work = pickle.loads((folder / WORK_FILE).read_bytes())
+        if sys.argv[1] == PROBE:
+            _load(work, folder)
+        else:
+            _run(work, int(sys.argv[1]), folder)
     except UserError as error:
         # The client downloads all that a failed task has written.
         shutil.rmtree(folder / OUTPUT_FOLDER, ignore_errors=True)

@@ -1,0 +1,77 @@
+"""What an app on other machines needs: tokens, chunked bodies, and a check of its interpreter."""
+
+import os
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from email.message import Message
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+from unittest import mock
+
+import pytest
+from conftest import Server
+
+from pipeline_client import App, PipelineError, RequestError, connect
+
+Recorder = tuple[str, list[Message]]
+
+
+@pytest.fixture
+def recorder() -> Iterator[Recorder]:
+    seen: list[Message] = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            seen.append(self.headers)
+            while "Transfer-Encoding" in self.headers and len(self.rfile.read(int(self.rfile.readline(), 16) + 2)) > 2:
+                pass
+            self.send_response(200)
+            self.end_headers()
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as listener:
+        threading.Thread(target=listener.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{listener.server_port}", seen
+        listener.shutdown()
+
+
+def test_token_replaces_the_key_and_is_renewed_before_it_expires(recorder: Recorder, monkeypatch: pytest.MonkeyPatch) -> None:
+    url, seen = recorder
+    monkeypatch.setenv("PIPELINE_KEY", "of another app")
+    credential = mock.Mock()
+    credential.get_token.side_effect = [("first", time.time() + 60), ("second", time.time() + 3600)]
+    connection = connect(url, client_id="app", credential=credential)._jobs.connection
+    for _ in range(2):
+        connection.send("GET", "me")
+
+    assert [headers["Authorization"] for headers in seen] == ["Bearer first", "Bearer second", "Bearer second"]
+    assert not any("x-functions-key" in headers for headers in seen)
+    credential.get_token.assert_called_with("app/.default")
+    with pytest.raises(RequestError, match="az login"):
+        connect(url, client_id="app", credential=credential)
+
+
+def test_large_body_declares_no_length_and_arrives_whole(recorder: Recorder, app: App, table: str) -> None:
+    url, seen = recorder
+    content = os.urandom(2 << 20)
+    connect(url, "key")._jobs.connection.send_once("GET", "me", content)
+    app.write([{"content": content}], table)
+
+    assert "Content-Length" not in seen[-1]
+    assert app.sql(f"from {table}").content[0] == content
+
+
+def test_function_that_the_app_cannot_load_is_rejected_before_its_query(app: App, server: Server, table: str, tmp_path: Path) -> None:
+    def copy(rows: object) -> object:
+        return rows
+
+    python = tmp_path / "python"
+    python.touch(0o755)
+    python.write_text(f'#!/bin/sh\nexec "{sys.executable}" -S "$@"\n')
+    with pytest.raises(PipelineError, match="No module named"):
+        app.map_batches("select 1 as n", copy, table, python=str(python))
+    assert "copy-input" not in [job["name"] for job in server.api.get("jobs")["jobs"]]
+
+    python.write_text(python.read_text().replace(" -S", ""))
+    assert app.map_batches("select 1 as n", copy, table, python=str(python)).rows == 1
