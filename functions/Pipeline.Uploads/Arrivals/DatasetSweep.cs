@@ -1,12 +1,15 @@
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
+using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
 
 /// <summary>Inspects the folders that have changed since the last sweep, and signals the watch of those that need it.</summary>
 internal sealed partial class DatasetSweep(
-    DatasetCatalog catalog, ImportReceipts receipts, Imports imports, UploadManifests manifests, ILogger<DatasetSweep> logger)
+    DatasetCatalog catalog, ImportReceipts receipts, Imports imports, UploadManifests manifests, IConfiguration configuration,
+    ILogger<DatasetSweep> logger)
 {
     private const string StateName = "datasets";
 
@@ -30,8 +33,19 @@ internal sealed partial class DatasetSweep(
         Loading,
     }
 
+    /// <summary>The most objects of a sweep of all datasets at once. Blob storage lists about 5,000 a second.</summary>
+    public long MaxObjects { get; set; } = 100_000;
+
+    /// <summary>The datasets that a sweep in parts must visit, including those that were deleted since the last one.</summary>
+    public async Task<List<string>> ListNamesAsync(CancellationToken ct)
+    {
+        var stored = await _state.ReadAsync<Dictionary<string, SettledFolder>>(StateName, ct) ?? [];
+        var folders = await catalog.Store.ListFoldersAsync(DatasetFolders.Container, "", ct);
+        return [.. folders.Union(stored.Keys).Where(ObjectName.IsSegment)];
+    }
+
     /// <param name="client">The task hub.</param>
-    /// <param name="only">The datasets to sweep; null for all.</param>
+    /// <param name="only">The datasets to sweep; null for all, which does nothing beyond <see cref="MaxObjects"/>.</param>
     /// <param name="ct">Cancels the sweep.</param>
     /// <returns>The number of listed objects, and the datasets whose files are being loaded.</returns>
     public async Task<(long Objects, List<string> Unfinished)> RunAsync(
@@ -39,7 +53,8 @@ internal sealed partial class DatasetSweep(
     {
         var stored = await _state.ReadAsync<Dictionary<string, SettledFolder>>(StateName, ct) ?? [];
         var (objects, digests) = await ListAsync(only, ct);
-        var settled = stored.Where(one => only is not null || digests.ContainsKey(one.Key)).ToDictionary();
+        if (only is null && objects > MaxObjects) return (objects, []);
+        var settled = stored.Where(one => only?.Contains(one.Key) == false || digests.ContainsKey(one.Key)).ToDictionary();
         var unfinished = new List<string>();
         var watches = new List<string>();
         foreach (var (dataset, digest) in digests.Where(one => one.Value != stored.GetValueOrDefault(one.Key)?.Digest))
@@ -83,13 +98,13 @@ internal sealed partial class DatasetSweep(
     private async Task<(long Objects, Dictionary<string, string> Digests)> ListAsync(IReadOnlyList<string>? only, CancellationToken ct)
     {
         var folders = new Dictionary<string, FolderDigest>(StringComparer.Ordinal);
-        var objects = 0L;
+        var (objects, skipsProbes) = (0L, FlexPlan.IsInUse(configuration));
         foreach (var prefix in only?.Select(dataset => $"{dataset}/") ?? [""])
         {
             await foreach (var file in catalog.Store.ListAsync(DatasetFolders.Container, prefix, ct))
             {
-                objects++;
-                if (file.Path.Split('/', 2) is not [var dataset, _] || ProbeDataset.Is(dataset)) continue;
+                if (++objects > MaxObjects && only is null) return (objects, []);
+                if (file.Path.Split('/', 2) is not [var dataset, _] || (skipsProbes && ProbeDataset.Is(dataset))) continue;
                 if (!folders.TryGetValue(dataset, out var digest)) folders[dataset] = digest = new FolderDigest(dataset);
                 digest.Add(file);
             }

@@ -2,7 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Uploads;
 
-/// <summary>The temporary dataset with which <c>doctor</c> tests the notifications. A sweep of it would hide that they are lost.</summary>
+/// <summary>The temporary dataset with which <c>doctor</c> tests that an upload is noticed.</summary>
+/// <remarks>On Azure, a sweep of it would hide that notifications are lost. Elsewhere there may be none, so the sweep is tested.</remarks>
 internal static partial class ProbeDataset
 {
     public static string CreateName() => $"doctor-probe-{Guid.NewGuid().ToString("N")[..8]}";

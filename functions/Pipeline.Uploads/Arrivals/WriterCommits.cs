@@ -26,10 +26,10 @@ internal sealed class WriterCommits(DatasetCatalog catalog, ArrivalFolder folder
             else if (state == CommitState.Unknown) unlisted.Add(file);
         }
 
-        var ofDeltaWriters = await Concurrent.SelectAsync(unlisted, file => IsOfDeltaWriterAsync(file, ct), ct);
+        var markers = await SuccessMarkers.ReadAsync(catalog.Store, folder.Dataset, folder.Objects, ct);
+        var ofDeltaWriters = await Concurrent.SelectAsync(unlisted, file => IsOfDeltaWriterAsync(file, markers, ct), ct);
         foreach (var (file, _) in unlisted.Zip(ofDeltaWriters).Where(pair => pair.Second)) folder.Exclude(file, UnloadedCause.NotInLog);
 
-        var markers = await SuccessMarkers.ReadAsync(catalog.Store, folder.Dataset, folder.Objects, ct);
         var knownJobs = earlier.Concat(ReplacingPartitions(unlisted)).Select(file => CommitManifests.JobOf(file.Path)).ToHashSet();
         foreach (var files in unlisted.Where(folder.Ready.Contains).ToLookup(file => markers.Above(file.Path)))
         {
@@ -54,13 +54,14 @@ internal sealed class WriterCommits(DatasetCatalog catalog, ArrivalFolder folder
     }
 
     // delta-rs names its files as Spark does, but signs them with its own name or its Parquet library's.
-    private async Task<bool> IsOfDeltaWriterAsync(ObjectInfo file, CancellationToken ct)
+    private async Task<bool> IsOfDeltaWriterAsync(ObjectInfo file, SuccessMarkers markers, CancellationToken ct)
     {
         if (folder.Table is null || !DatasetFolders.IsDataFile(file.Path) || !DatasetUploads.IsOfOtherWriter(file.Path)) return false;
-        if (folder.Stored.Find(file) is { } known) return known.Cause == UnloadedCause.NotInLog;
+        var isExport = IsMarkedExport(file, markers);
+        if (!isExport && folder.Stored.Find(file) is { } known) return known.Cause == UnloadedCause.NotInLog;
         try
         {
-            return !CommitManifests.IsOfSpark(file.Path)
+            return !(isExport || CommitManifests.IsOfSpark(file.Path))
                 || (await catalog.Footers.ReadAsync(file, ct)).CreatedBy?.Split(' ')[0] is "delta-rs" or "parquet-rs";
         }
         catch (StorageException e) when (e is CorruptParquetException or ObjectNotFoundException or ConditionFailedException)
@@ -68,6 +69,10 @@ internal sealed class WriterCommits(DatasetCatalog catalog, ArrivalFolder folder
             return false;
         }
     }
+
+    // Exporters name files UUID.parquet or UUID_11_0-1.parquet. So do some Delta writers, but those write no marker afterwards.
+    private static bool IsMarkedExport(ObjectInfo file, SuccessMarkers markers) => markers.Above(file.Path)?.Time >= file.LastModified
+        && Guid.TryParseExact(Path.GetFileName(file.Path).Split('.', '_')[0], "D", out _);
 
     // No Delta writer writes text, or into a folder without a log. There, files count unless their writer is seen to use markers.
     private void InspectUnmarked(IEnumerable<ObjectInfo> files)

@@ -49,6 +49,7 @@ public sealed class DoctorDeploymentTests(WholeApp healthy) : IClassFixture<Whol
             Settings = new Dictionary<string, string?>
             {
                 ["AzureWebJobs.DatasetUpload.Disabled"] = "true",
+                ["AzureWebJobs.SweepArrivals.Disabled"] = "true",
                 ["PipelinePseudonymKey"] = "too short",
                 ["PipelineWebhookHosts"] = "127.0.0.1",
                 ["ALERTS_SECRET"] = Reference,

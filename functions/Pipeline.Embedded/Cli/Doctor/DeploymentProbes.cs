@@ -64,7 +64,8 @@ internal sealed class DeploymentProbes(PipelineClient client, TimeProvider time,
 
         probe.Expect("the upload did not start the job that subscribes to it",
             "On Azure, run 'azd hooks run postdeploy' to subscribe the app to Event Grid, and check the container undelivered-events. "
-            + "Check that the functions DatasetUpload and SubscribedJobs, or BlobUploads in a private network, are enabled.");
+            + "Check that the functions DatasetUpload and SubscribedJobs, or BlobUploads in a private network, are enabled. "
+            + "Without Event Grid, check that MinuteTick is enabled, and that PipelineSweepInterval is at most a minute.");
         var subscription = await PollAsync(FindSubscriptionAsync, one => one is { LastJobId: not null } or { Error: not null }, ct);
         if (subscription!.LastJobId is not { } job)
             throw new CliException(CliFault.Unhealthy($"the subscription was rejected: {subscription.Error}", "See the app's log."));
