@@ -28,6 +28,7 @@ internal sealed record StatementEffect(string Summary, long? Rows = null)
                 new($"{Count(count("files_removed"), "file")} rewritten as {Count(count("files_added"), "file")}", 0),
             { Command.Statement.Action: CatalogAction.Truncate } => OfChanges(count),
             { Command.Statement.Action: CatalogAction.SetTiming } => new(statement.Command.Statement.Target),
+            { Flush: not null } => new(title),
             { Command: null, Streams: null, Access: null, Schema: null, Undrop: null, Type: null } when plan.Output is null =>
                 new($"{title}: nothing to do"),
             _ when plan.Output is null || statement.DeclaresTypes == true => new(title),

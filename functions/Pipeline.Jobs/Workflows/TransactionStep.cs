@@ -28,6 +28,9 @@ internal sealed partial record TransactionStep(string Statement, ScriptBlock Blo
         return new TransactionStep(parts[1].Value, block, Enum.Parse<TransactionMode>(parts[4].Value, ignoreCase: true));
     }
 
+    /// <summary>What messages call a step of any kind.</summary>
+    public static string TitleOf(string name) => Parse(name)?.Statement ?? name;
+
     /// <summary>The steps of a resumed workflow, where those of a transaction that has not ended run again.</summary>
     public static List<StepShape> WithoutUndone(List<StepShape> steps)
     {

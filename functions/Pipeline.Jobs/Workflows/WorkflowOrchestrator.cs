@@ -233,9 +233,9 @@ public sealed class WorkflowOrchestrator
             || message.Contains("terminated", StringComparison.OrdinalIgnoreCase)));
 
     private JobError ErrorOf(StepShape step, JobError error) => new(
-        error.IsCancellation ? $"Step '{step.Name}' was cancelled."
-        : $"Step '{step.Name}' failed: {Shorten(error.Message, MaxMessageLength)}",
-        step.Name, Advice: $"{error.Advice}Restart job {_job.Id} to continue at this step.")
+        error.IsCancellation ? $"Step '{TransactionStep.TitleOf(step.Name)}' was cancelled."
+        : $"Step '{TransactionStep.TitleOf(step.Name)}' failed: {Shorten(error.Message, MaxMessageLength)}",
+        TransactionStep.TitleOf(step.Name), Advice: $"{error.Advice}Restart job {_job.Id} to continue at this step.")
     {
         // The workflow itself has failed if only its step was cancelled.
         Code = error.IsCancellation ? ErrorCodes.TaskFailed : error.Code,

@@ -40,12 +40,12 @@ public sealed class JobLogFunctions(JobService jobs, IServiceProvider services)
         var hasEnded = job.Status is JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled;
         // By then every instance has written its buffer, so a task that still seems to run has died with its instance.
         var isFinal = hasEnded && now - job.UpdatedAt > 2 * JobLogWriter.MaxDelay;
+        var latest = stored.GroupBy(entry => entry.Id, (_, versions) => versions.MinBy(one => one.Status == TaskState.Running)!).ToList();
+        var attempts = latest.Where(entry => entry.Status is not null).ToLookup(entry => entry.Task);
         List<JobLogEntry> entries =
         [
             new("submitted", job.CreatedAt, nameof(LogLevel.Information), $"Submitted {job.Kind} job '{job.Name}'"),
-            .. stored.GroupBy(entry => entry.Id, (_, versions) => versions.MinBy(entry => entry.Status == TaskState.Running)!)
-                .Select(entry => isFinal && entry.Status == TaskState.Running ? entry with { Status = TaskState.Interrupted } : entry)
-                .OrderBy(entry => entry.UpdatedAt),
+            .. latest.Select(entry => entry.Status == TaskState.Running ? Review(entry) : entry).OrderBy(entry => entry.UpdatedAt),
         ];
         if (hasEnded)
         {
@@ -54,5 +54,14 @@ public sealed class JobLogFunctions(JobService jobs, IServiceProvider services)
             entries.Add(new JobLogEntry(JobLogEntry.EndId, job.UpdatedAt, level.ToString(), message));
         }
         return new JobLog([.. entries.TakeLast(top)], entries.Count > top);
+
+        // A killed attempt reports no end. If one was only slow, its own entry replaces this.
+        JobLogEntry Review(JobLogEntry running)
+        {
+            if (isFinal) return running with { Status = TaskState.Interrupted };
+            return attempts[running.Task].Any(other => other.Time > running.Time && other.Instance != running.Instance)
+                ? running with { Status = TaskState.Interrupted, Message = "It has reported no end, and a later attempt has started." }
+                : running;
+        }
     }
 }
