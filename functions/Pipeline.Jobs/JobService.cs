@@ -10,9 +10,6 @@ namespace Pipeline.Jobs;
 /// orchestration's.</summary>
 public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObjectStore store, IDataPolicy policy, TimeProvider time)
 {
-    // How long a cancellation waits for the orchestration to end, which tells whether the job was done first; and an event for its start.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
     private readonly Dictionary<string, IJobKind> _kinds = kinds.ToDictionary(k => k.Kind, StringComparer.Ordinal);
 
     /// <summary>Where the app runs.</summary>
@@ -315,7 +312,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         var job = await GetAsync(client, id, kind, cancellationToken);
         if (job.Status is JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled)
             throw new ConflictException($"Job '{id}' has ended: {job.Status}.");
-        if (job.Status == JobStatus.Pending && !await PatientlyAsync(token => client.WaitForInstanceStartAsync(id, token), cancellationToken))
+        if (job.Status == JobStatus.Pending && !await new HubWait(client, time).ForStartAsync(id, cancellationToken))
             throw new ConflictException($"Job '{id}' has not started yet. Try again when it is Running.");
         await AuditScope.FlushAsync();
         await client.RaiseEventAsync(id, eventName, payload, cancellationToken);
@@ -364,14 +361,12 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         if (job.Status is not (JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled))
             throw new ConflictException($"Job '{id}' is {job.Status}. Cancel it before deleting it.");
         // Without its files, the orchestration of a job that has ended in its request would run it again.
-        if (!Topology.IsSingleProcess && await client.GetInstanceAsync(id, cancellationToken) is { IsCompleted: false }
-            && !await PatientlyAsync(token => client.WaitForInstanceCompletionAsync(id, token), cancellationToken))
+        if (!await new HubWait(client, time).ForEndAsync(id, cancellationToken))
             throw new ConflictException($"Job '{id}' has just ended, and the task hub has not recorded that yet. Delete it in a minute.");
 
         // What a cancellation cleans up, it finds by the spec.
         var cleanup = OrchestrationId.Of("cleanup", id);
-        if (await client.GetInstanceAsync(cleanup, getInputsAndOutputs: false, cancellationToken) is { IsCompleted: false }
-            && !await PatientlyAsync(token => client.WaitForInstanceCompletionAsync(cleanup, token), cancellationToken))
+        if (!await new HubWait(client, time).ForEndAsync(cleanup, cancellationToken))
             throw new ConflictException($"Job '{id}' was just cancelled, and its tasks are still stopping. Delete it in a minute.");
         if (job.Kind == WorkflowSpec.Kind)
             await Workflows.DeleteStepsAsync(client, id, cancellationToken);
@@ -404,24 +399,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
                 throw;
         }
         // Should the task hub be busy for longer, no task goes on by then that could complete the job.
-        await PatientlyAsync(token => client.WaitForInstanceCompletionAsync(id, token), cancellationToken);
+        await new HubWait(client, time).ForEndAsync(id, cancellationToken);
         return await FindAsync(client, id, cancellationToken);
-    }
-
-    // False where it takes too long.
-    private async Task<bool> PatientlyAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
-    {
-        using var patience = new CancellationTokenSource(Patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
-        try
-        {
-            await wait(either.Token);
-            return true;
-        }
-        catch (Exception) when (patience.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
-        {
-            return false;
-        }
     }
 
     private JobAdmission AdmissionOf(JobSpec spec) => new(KindOf(spec), spec, policy, Access);

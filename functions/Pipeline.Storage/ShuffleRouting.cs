@@ -65,7 +65,7 @@ internal sealed partial class ShuffleRouting(IObjectStore data, IObjectStore wor
         {
             return await read(working, Container);
         }
-        catch (ObjectNotFoundException)
+        catch (StorageException e) when (e is ObjectNotFoundException or ConditionFailedException)
         {
             return await read(data, Jobs);
         }

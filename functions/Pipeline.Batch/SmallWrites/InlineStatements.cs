@@ -58,7 +58,7 @@ internal sealed class InlineStatements(BatchActivities activities, TimeProvider 
 
     private static async Task<bool> TouchesFewFilesAsync(CatalogStatement statement, RelationCatalog relations, CancellationToken ct)
     {
-        if (statement.Action is CatalogAction.AddColumn or CatalogAction.SetTiming) return true;
+        if (statement.Action is CatalogAction.SetTiming or CatalogAction.ClusterBy) return true;
         return await relations.FindOrUnreadableAsync(statement.Target, ct) switch
         {
             StreamingView => false,

@@ -172,7 +172,7 @@ internal sealed class QueryTasks(
                 var sql = skips ? rows.Sql : stage.Query;
                 return await PartitionAsync(
                     session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, stage.IsRandom,
-                    ct);
+                    ct, skips && stage.Block.Large.Filter is null ? split.Rows : 0);
             },
             ct);
     }
@@ -196,8 +196,10 @@ internal sealed class QueryTasks(
 
         if (stage.Shuffle is var (table, partitions))
         {
-            // The input of a function is usually all rows of its table.
-            var rows = plan.Apply is null ? 0 : reads.Sum(file => file.Rows);
+            // The input of a function is usually all rows of its table, as is the output of a scan without a filter or a join.
+            var keepsRows = plan.Apply is not null
+                || stage is ScanStage { Block: { Kind: ScanBlockKind.Rows, Large.Filter: null, Inputs: [] } };
+            var rows = keepsRows ? reads.Sum(file => file.Rows) : 0;
             return writer.WriteShuffleAsync(plan, task, reads, addTables, (session, folder) => PartitionAsync(
                 session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, isRandom, ct,
                 rows), ct);

@@ -82,7 +82,7 @@ internal sealed class InstanceMemory(long processBytes)
             change();
             while (_waiting.First?.Value is { } next && Free is var free && (free >= next.Min || _leased == 0))
             {
-                var bytes = Math.Clamp(ShareOf(free), free >= next.Min ? next.Min : 0, next.Wanted);
+                var bytes = Math.Min(next.Wanted, free >= next.Min ? Math.Clamp(ShareOf(free), next.Min, free) : ShareOf(free));
                 _waiting.RemoveFirst();
                 _leased += bytes;
                 next.Granted.SetResult(new Lease(this, bytes));

@@ -20,10 +20,10 @@ internal sealed class InlineRuns(IObjectStore store, TimeProvider time, IJobObse
     // The caller gets the job's id by then, so that it can cancel a statement that waits for a lock.
     private static readonly TimeSpan s_responseAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly InlineOutcome s_handover = new(null, null);
 
-    // An outcome never changes, and its caller asks for it at once.
+    // A caller asks for its job at once. Errors are not cached, because an erasure may redact them.
     private readonly ClassicLru<string, InlineOutcome> _recent = new(capacity: 64);
 
     /// <summary>Runs a job while it is being scheduled. It returns when the job has ended, was handed over, or takes long.</summary>
@@ -91,7 +91,7 @@ internal sealed class InlineRuns(IObjectStore store, TimeProvider time, IJobObse
         {
             using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(outcome, StoredJson.Options));
             await store.WriteAsync(JobFiles.Container, PathOf(run), json, WriteCondition.IfAbsent, ct);
-            _recent.AddOrUpdate(run.Folder, outcome);
+            if (outcome.Output is not null) _recent.AddOrUpdate(run.Folder, outcome);
         }
         catch (ConditionFailedException)
         {

@@ -68,6 +68,13 @@ internal sealed class LocalCluster(AzuriteAccount account) : IAsyncDisposable
         return member;
     }
 
+    /// <summary>Stops a member.</summary>
+    public ValueTask RemoveAsync(MemberProcess member)
+    {
+        _members.Remove(member);
+        return member.DisposeAsync();
+    }
+
     /// <summary>Uploads the rows of a query as a dataset.</summary>
     /// <param name="client">The app.</param>
     /// <param name="dataset">The dataset.</param>

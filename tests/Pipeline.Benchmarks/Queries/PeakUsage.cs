@@ -6,7 +6,7 @@ namespace Pipeline.Benchmarks.Queries;
 internal sealed record PeakUsage(double MemoryMiB, double TempMB)
 {
     /// <summary>The memory of a Flex Consumption instance.</summary>
-    public const int MaxMemoryMiB = 2048;
+    public const int MaxMemoryMiB = Cluster.FlexProfile.WorkerMiB;
 
     /// <summary>The temporary disk of a Flex Consumption instance.</summary>
     public const int MaxTempMB = 800;

@@ -4,7 +4,7 @@ using Pipeline.EndToEnd.Cluster;
 
 namespace Pipeline.Benchmarks.Remote;
 
-/// <summary>Cluster members on Azurite behind a proxy that delays each request, as the network does on Azure.</summary>
+/// <summary>Members with the <see cref="FlexProfile"/> on Azurite, behind a proxy that delays each request.</summary>
 internal sealed class RemoteBenchmark : IBenchmark
 {
     private const int Instances = 4;
@@ -20,8 +20,14 @@ internal sealed class RemoteBenchmark : IBenchmark
         var figures = new Figures();
 
         // Without the role 'timers', no listing of a trigger or a sweep is counted for a statement.
-        var first = await StartAsync("tasks", 0);
-        await new StatementCosts(first, proxy, cancellationToken).MeasureAsync(run, figures);
+        var first = await StartAsync("api", 0);
+        var costs = new StatementCosts(first, proxy, cancellationToken);
+        var worker = await cluster.AddAsync("tasks", "tasks", cluster.Account.ConnectionString, null, cancellationToken);
+        await costs.PrepareAsync();
+
+        // As after a pause on Azure, no instance reads the task hub's queues.
+        await cluster.RemoveAsync(worker);
+        await costs.MeasureAsync(run, figures);
 
         proxy.Latency = TimeSpan.Zero;
         var others = await Task.WhenAll(Enumerable.Range(1, Instances - 1).Select(number => StartAsync("api", number)));
@@ -32,8 +38,9 @@ internal sealed class RemoteBenchmark : IBenchmark
         async Task<RemoteApp> StartAsync(string roles, int number)
         {
             var storage = cluster.Account.Through(proxy.Ports);
-            var settings = new Dictionary<string, string> { ["PipelineQueryCache"] = "64MB" };
-            return new RemoteApp((await cluster.AddAsync($"member{number}", roles, storage, null, cancellationToken, settings)).Http);
+            var settings = new Dictionary<string, string>(FlexProfile.Settings()) { ["PipelineQueryCache"] = "64MB" };
+            var core = number % Environment.ProcessorCount;
+            return new RemoteApp((await cluster.AddAsync($"member{number}", roles, storage, core, cancellationToken, settings)).Http);
         }
     }
 }

@@ -30,16 +30,19 @@ internal sealed class StatementCosts(RemoteApp app, StorageProxy proxy, Cancella
         new("list", "list of datasets", _ => app.ListDatasetsAsync(ct)),
     ];
 
+    public Task PrepareAsync() =>
+        Task.WhenAll(app.UploadSampleAsync("flights", ct), app.UploadSampleAsync("airports", ct), CreateTablesAsync());
+
     public async Task MeasureAsync(Run run, Figures figures)
     {
-        await Task.WhenAll(app.UploadSampleAsync("flights", ct), app.UploadSampleAsync("airports", ct), CreateTablesAsync());
         var rounds = run.Quick ? 1 : 7;
         var table = new MarkdownTable(
-            $"one member, {s_latency.TotalMilliseconds} ms added to each request", "median ms", "blob requests", "in sequence");
+            $"one member, {s_latency.TotalMilliseconds} ms added to each request", "median ms", "blob requests", "in sequence",
+            "with the task hub's");
         foreach (var statement in Statements)
         {
             var samples = await MeasureAsync(statement, rounds);
-            string[] keys = ["ms", "requests", "in_sequence"];
+            string[] keys = ["ms", "requests", "in_sequence", "in_sequence_with_hub"];
             table.Row([statement.Title, .. keys.Select(key => Figures.Readable(samples[key]))]);
             foreach (var key in keys)
                 figures.Add($"{statement.Key}_{key}", samples[key]);
@@ -69,7 +72,8 @@ internal sealed class StatementCosts(RemoteApp app, StorageProxy proxy, Cancella
             samples.Add("ms", Stopwatch.GetElapsedTime(started).TotalMilliseconds);
             proxy.OnResponse = null;
             samples.Add("requests", log.Count);
-            samples.Add("in_sequence", log.CountInSequence());
+            samples.Add("in_sequence", log.CountInSequence(withHub: false));
+            samples.Add("in_sequence_with_hub", log.CountInSequence(withHub: true));
         }
         return samples;
     }

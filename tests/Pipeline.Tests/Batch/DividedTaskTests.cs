@@ -2,6 +2,7 @@ using Pipeline.Batch;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch;
 
@@ -26,6 +27,25 @@ public sealed class DividedTaskTests : IDisposable
         Assert.Equal(["shuffle 1", "reduce 2"], shape.Stages.Select(s => s.Name));
         var files = string.Join(", ", outcome.Files.Select(f => $"'{_bed.Folder[outcome.Container!, f]}'"));
         Assert.Equal($"{Rows} {Rows} 200 200", _bed.Duck.Value($"SELECT count(*) || ' ' || count(DISTINCT id) || ' ' || min(n) || ' ' || max(n) FROM read_parquet([{files}])"));
+    }
+
+    [Fact]
+    public async Task Run_TheSystemDeniesATaskMemory_ItIsSplitInsteadOfRepeated()
+    {
+        var denials = 0;
+        using var bed = new BatchBed(over: inner => new FaultyStore(inner)
+        {
+            Before = call => call.IsChange && call.Path.EndsWith("/shuffle/0-00000", StringComparison.Ordinal) && denials++ == 0
+                ? throw new SqlMemoryException(0, mayHeal: true, "bad allocation", new IOException()) : Task.CompletedTask,
+        });
+        for (var i = 0; i < 2; i++) bed.Add($"s/{i}.parquet", $"SELECT id, id % 9 AS k FROM range({i} * 90000, {i + 1} * 90000) r(id)");
+
+        var (_, outcome) = await bed.RunAsync("""
+            { "kind": "batch", "name": "n", "tables": { "s": "s" }, "options": { "taskSize": "100KB", "shufflePartitions": 2 },
+              "query": "select count(*) from (select list(id) = range(k, 180000, 9) as in_order from s group by k) where in_order" }
+            """);
+
+        Assert.Equal((true, "9"), (denials > 0, $"{bed.Duck.Value($"FROM '{bed.Folder[outcome.Container!, outcome.Files[0]]}'")}"));
     }
 
     [Fact]

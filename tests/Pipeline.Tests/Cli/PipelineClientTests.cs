@@ -34,6 +34,29 @@ public sealed class PipelineClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task LargeBody_DeclaresNoLength_AndFailsIfItsFileIsTruncated()
+    {
+        const int Length = 2 << 20;
+        using var folder = new Storage.TemporaryFolder();
+        await File.WriteAllBytesAsync(folder["part"], new byte[Length]);
+        var received = new List<(long? Declared, long Read)>();
+        await using var server = await Http.LoopbackServer.StartAsync(async http =>
+        {
+            using var body = new MemoryStream();
+            await http.Request.Body.CopyToAsync(body);
+            received.Add((http.Request.ContentLength, body.Length));
+        });
+        using var client = PipelineClient.Create(new Uri(server.Url), "key");
+        using var whole = new Pipeline.Client.FileUpload(folder["part"], 0, Length, _ => { });
+        using var truncated = new Pipeline.Client.FileUpload(folder["part"], 0, Length + 1, _ => { });
+
+        await client.UploadPartAsync("t", "sum", 0, whole);
+        await Assert.ThrowsAsync<CliException>(() => client.UploadPartAsync("t", "sum", 0, truncated));
+
+        Assert.Equal([(null, Length)], received);
+    }
+
+    [Fact]
     public async Task ListJobs_WithFilters_EscapesThem()
     {
         _app.On("GET /api/jobs?top=5&kind=a%26b&status=Failed&continuationToken=x%2B%2F%3D", """{"jobs":[]}""");

@@ -12,10 +12,12 @@ namespace Pipeline.Tests.InProcess;
 internal sealed record HostResponse(HttpStatusCode Status, string Body, string? Transaction);
 
 /// <summary>An instance of the whole app in a <see cref="TestCluster"/>. Its timers and blob triggers are off.</summary>
-internal sealed class ClusterHost(TestCluster cluster) : IAsyncDisposable
+internal sealed class ClusterHost(TestCluster cluster, HostRoles roles) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _killed = new();
     private TestHost _host = null!;
+
+    public HostRoles Roles => roles;
 
     public bool IsKilled => _killed.IsCancellationRequested;
 
@@ -37,6 +39,7 @@ internal sealed class ClusterHost(TestCluster cluster) : IAsyncDisposable
                 builder.Services.Replace(ServiceDescriptor.Singleton<IObjectStore>(services =>
                     new PatientStore(new ConnectedStore(client, services.GetRequiredService<StorageConnections>()), cluster.Clock)));
                 PipelineApp.Configure(builder, configuration);
+                if (cluster.Flex is not null) builder.Services.Replace(ServiceDescriptor.Singleton(FlexProfile.CreateMemory()));
             },
             """{ "version": "2.0", "extensions": { "http": { "routePrefix": "" } } }""",
             options: options => options with
@@ -44,7 +47,7 @@ internal sealed class ClusterHost(TestCluster cluster) : IAsyncDisposable
                 Settings = settings,
                 TimeProvider = cluster.Clock,
                 ShutdownTimeout = TimeSpan.Zero,
-                JoinTaskHub = (hub, functions) => cluster.Hub.Join(hub, functions, _killed.Token),
+                JoinTaskHub = (hub, functions) => cluster.Hub.Join(hub, functions, roles, _killed.Token),
             });
         _host.Client.Timeout = Timeout.InfiniteTimeSpan;
     }

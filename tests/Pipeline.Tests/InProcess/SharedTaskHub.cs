@@ -10,7 +10,7 @@ namespace Pipeline.Tests.InProcess;
 /// The task hub of a <see cref="TestCluster"/>, which outlives its hosts. Each activity runs on a random host, and is delivered to another
 /// if that is killed.
 /// </summary>
-internal sealed class SharedTaskHub(string folder, int seed) : ITaskHub, IDurableFunctions, IAsyncDisposable
+internal sealed class SharedTaskHub(string folder, int seed, FlexProfile? flex) : ITaskHub, IDurableFunctions, IAsyncDisposable
 {
     private readonly Random _random = new(seed);
     private ImmutableList<Worker> _workers = [];
@@ -27,9 +27,9 @@ internal sealed class SharedTaskHub(string folder, int seed) : ITaskHub, IDurabl
     // Orchestrators use only their context, so it does not matter whose code runs them.
     private IDurableFunctions Any => _workers[0].Functions;
 
-    public ITaskHub Join(TaskHubOptions options, IDurableFunctions functions, CancellationToken killed)
+    public ITaskHub Join(TaskHubOptions options, IDurableFunctions functions, HostRoles roles, CancellationToken killed)
     {
-        _workers = _workers.Add(new Worker(functions, killed));
+        _workers = _workers.Add(new Worker(functions, roles, killed));
         _hub ??= new TaskHub(options with { Path = Path.Combine(folder, "hub.db") }, this, NullLoggerFactory.Instance);
         return this;
     }
@@ -59,9 +59,10 @@ internal sealed class SharedTaskHub(string folder, int seed) : ITaskHub, IDurabl
     {
         while (true)
         {
-            var (functions, killed) = Choose();
+            var (functions, _, killed) = Choose();
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, killed);
-            var running = functions.RunActivityAsync(name, instanceId, serializedInput, either.Token);
+            Task<string?> RunAsync() => functions.RunActivityAsync(name, instanceId, serializedInput, either.Token);
+            var running = flex?.RunAsync(functions, instanceId, RunAsync, either.Token) ?? RunAsync();
             await ((Task)running).WaitAsync(killed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!killed.IsCancellationRequested) return await running;
             await either.CancelAsync();
@@ -73,9 +74,9 @@ internal sealed class SharedTaskHub(string folder, int seed) : ITaskHub, IDurabl
 
     private Worker Choose()
     {
-        var alive = _workers.FindAll(worker => !worker.Killed.IsCancellationRequested);
+        var alive = _workers.FindAll(worker => worker.Roles.HasFlag(HostRoles.Tasks) && !worker.Killed.IsCancellationRequested);
         lock (_random) return alive[_random.Next(alive.Count)];
     }
 
-    private sealed record Worker(IDurableFunctions Functions, CancellationToken Killed);
+    private sealed record Worker(IDurableFunctions Functions, HostRoles Roles, CancellationToken Killed);
 }

@@ -23,11 +23,12 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly Random _random;
     private ImmutableList<ClusterHost> _hosts = [];
 
-    private TestCluster(int seed)
+    private TestCluster(int seed, bool isFlex)
     {
         _random = new Random(seed);
         Storage = new SimulatedStorage(Clock, seed) { IsDataLake = seed % 2 != 0 };
-        Hub = new SharedTaskHub(_folder.Path, seed);
+        Flex = isFlex ? new FlexProfile(Clock) : null;
+        Hub = new SharedTaskHub(_folder.Path, seed, Flex);
         Lake = Directory.CreateDirectory(_folder["lake"]).FullName;
     }
 
@@ -36,6 +37,9 @@ internal sealed class TestCluster : IAsyncDisposable
     public SimulatedStorage Storage { get; }
 
     public SharedTaskHub Hub { get; }
+
+    /// <summary>Null if every host takes requests and tasks at once.</summary>
+    public FlexProfile? Flex { get; }
 
     /// <summary>The folder of the connection <c>lake</c>.</summary>
     public string Lake { get; }
@@ -47,24 +51,30 @@ internal sealed class TestCluster : IAsyncDisposable
     public IReadOnlyList<ClusterHost> Hosts => _hosts.FindAll(host => !host.IsKilled);
 
     /// <summary>Starts a cluster. With an odd seed, its storage account is a Data Lake.</summary>
-    public static async Task<TestCluster> StartAsync(int seed, int hosts = 3)
+    public static Task<TestCluster> StartAsync(int seed, int hosts = 3) =>
+        StartAsync(new TestCluster(seed, isFlex: false), Enumerable.Repeat(HostRoles.All, hosts));
+
+    /// <summary>The same with the <see cref="FlexProfile"/>: two hosts take requests, and one takes tasks.</summary>
+    public static Task<TestCluster> StartFlexAsync(int seed) =>
+        StartAsync(new TestCluster(seed, isFlex: true), [HostRoles.Http, HostRoles.Http, HostRoles.Tasks]);
+
+    private static async Task<TestCluster> StartAsync(TestCluster cluster, IEnumerable<HostRoles> hosts)
     {
-        var cluster = new TestCluster(seed);
-        for (var i = 0; i < hosts; i++) await cluster.AddHostAsync();
+        foreach (var roles in hosts) await cluster.AddHostAsync(roles);
         cluster.OperatorKey = await cluster.AddUserAsync("admin", "operator");
         return cluster;
     }
 
     public ClusterHost AnyHost()
     {
-        var alive = Hosts;
+        var alive = Hosts.Where(host => host.Roles.HasFlag(HostRoles.Http)).ToList();
         lock (_random) return alive[_random.Next(alive.Count)];
     }
 
     /// <summary>Kills the sender of a request, and starts a host with empty caches in its place.</summary>
     public async Task RestartAsync(StorageRequest request)
     {
-        await AddHostAsync();
+        await AddHostAsync(_hosts[request.Host].Roles);
         await _hosts[request.Host].KillAsync();
     }
 
@@ -84,7 +94,13 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         Assert.True(accepted.Status == HttpStatusCode.Accepted, accepted.Body);
         var id = JsonSerializer.Deserialize<JobAccepted>(accepted.Body, Responses.Json)!.Id;
+        if (await GetJobAsync(id) is { Status: JobStatus.Completed or JobStatus.Failed } ended) return ended;
         await Hub.Client.WaitForInstanceCompletionAsync(id);
+        return await GetJobAsync(id);
+    }
+
+    public async Task<JobView> GetJobAsync(string id)
+    {
         var job = await Poll.UntilAsync(() => AnyHost().SendAsync(HttpMethod.Get, $"jobs/{id}"), got => got.Status == HttpStatusCode.OK);
         return JsonSerializer.Deserialize<JobView>(job.Body, Responses.Json)!;
     }
@@ -135,9 +151,9 @@ internal sealed class TestCluster : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private async Task AddHostAsync()
+    private async Task AddHostAsync(HostRoles roles)
     {
-        var host = new ClusterHost(this);
+        var host = new ClusterHost(this, roles);
         await host.StartAsync(_hosts.Count);
         _hosts = _hosts.Add(host);
     }

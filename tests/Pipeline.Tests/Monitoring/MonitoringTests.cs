@@ -75,13 +75,17 @@ public sealed class MonitoringTests : IDisposable
     }
 
     [Fact]
-    public void JobLog_TaskWhoseInstanceDied_IsInterruptedOnceTheJobHasLongEnded()
+    public void JobLog_TaskWhoseInstanceDied_IsInterruptedOnceTheJobHasLongEndedOrRetriedIt()
     {
         var job = Job(JobStatus.Completed);
         JobLogEntry[] stored = [new("a", job.CreatedAt, "Information", Task: "scan/0", Status: TaskState.Running)];
 
         Assert.Equal(TaskState.Running, JobLogFunctions.Merge(job, stored, 9, job.UpdatedAt).Entries[1].Status);
         Assert.Equal(TaskState.Interrupted, JobLogFunctions.Merge(job, stored, 9, job.UpdatedAt.AddMinutes(3)).Entries[1].Status);
+
+        JobLogEntry[] retried = [stored[0], stored[0] with { Id = "b", Time = job.CreatedAt.AddMinutes(1), Instance = "another" }];
+        var attempts = JobLogFunctions.Merge(Job(JobStatus.Running), retried, 9, job.UpdatedAt).Entries.Skip(1);
+        Assert.Equal([TaskState.Interrupted, TaskState.Running], attempts.Select(entry => entry.Status));
     }
 
     [Fact]

@@ -5,24 +5,28 @@ internal static class PositionAggregates
 {
     private const string InOrder = $"ORDER BY {SplitNames.Order}";
 
-    /// <summary>The bounded state of first() or last() with their own ORDER BY; null for other calls.</summary>
+    /// <summary>The bounded state of arg_min_null() and its like, and of an ordered first() or last(); null for other calls.</summary>
     /// <remarks>Stored streams have all values as the state of these calls, so only batch jobs use it.</remarks>
-    public static AggregateState? Ordered(AggregateCall call, ExpressionCompiler compiler)
+    public static AggregateState? ForJob(AggregateCall call, ExpressionCompiler compiler)
     {
-        if (call is not { Name: "first" or "arbitrary" or "last", Arguments: [_], Orders: [_, ..], IsDistinct: false }) return null;
-        if (call.Node.Everything().Any(node => node.IsExpression("COLLATE"))) return null;
+        if (call.IsDistinct || call.Node.Everything().Any(node => node.IsExpression("COLLATE"))) return null;
+        if (call is { Arguments: [_, _], Orders: [] } && call.Name.Split('_') is ["arg", var extreme, "null" or "nulls", ..])
+            return RowOfExtreme(call.Name, extreme, AggregateState.Argument(1));
+        if (call is not { Name: "first" or "arbitrary" or "last", Arguments: [_], Orders: [_, ..] }) return null;
         List<SortKey> order = [.. call.Orders.Select(item => new SortKey(
             compiler.Compile(item.Object("expression")!), item.Type() == "DESCENDING", item.Text("null_order") == "NULLS FIRST"))];
         if (!compiler.Types(order.ConvertAll(key => key.Value)).All(Ordering.HasPlace)) return null;
 
         var place = Ordering.Place(order.Select((key, i) => (AggregateState.OrderKey(i), key.Direction)));
-        var extreme = call.Name == "last" ? "max" : "min";
-        return new AggregateState(
-            $"{call.Name} row in its order",
-            [$"arg_{extreme}_null({AggregateState.Argument(0)}, {place})", $"{extreme}({place})"],
-            [$"arg_{extreme}_null({{0}}, {{1}} {InOrder}) FILTER ({{1}} IS NOT NULL)", $"{extreme}({{1}})"],
-            "{0}");
+        return call.Name == "last" ? RowOfExtreme("arg_max_null", "max", place) : RowOfExtreme("arg_min_null", "min", place);
     }
+
+    // The count tells a row whose value and key are null from no row.
+    private static AggregateState RowOfExtreme(string function, string extreme, string key) => new(
+        $"row of the {extreme}imum",
+        [$"{function}({AggregateState.Argument(0)}, {key})", $"{extreme}({key})", "count(*)"],
+        [$"{function}({{0}}, {{1}} {InOrder}) FILTER ({{2}} > 0)", $"{extreme}({{1}})", "sum({2})"],
+        "{0}");
 
     public static AggregateState? For(AggregateCall call)
     {

@@ -98,7 +98,12 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         var groups = exchanges.Estimator.Distinct(aggregate.Groups.Select(group => group.Column));
         if (!exchanges.Sizes.MayShuffle || groups >= ManyGroups) return null;
         var samples = groups <= MaxSampledGroups && exchanges.Estimator.Rows(input.Plan) > 8 * SketchAggregates.SampleSize * groups;
-        return call => SketchAggregates.CountDistinct(call) ?? PositionAggregates.Ordered(call, compiler)
+
+        // A task that has few rows of each group would put nearly all of them into its samples.
+        var rowsOfTask = exchanges.Estimator.Rows(input.Plan) / Math.Max(1, input.Tasks);
+        if (aggregate.CommonGroups.Count > 0 && exchanges.Estimator.MaxBytes(input.Plan) <= FrequentKeys.MaxBytesOfKey)
+            samples &= rowsOfTask > RowsPerCostlyState * SketchAggregates.SampleSize * groups;
+        return call => SketchAggregates.CountDistinct(call) ?? PositionAggregates.ForJob(call, compiler)
             ?? (samples ? SketchAggregates.Quantile(call) : null);
     }
 

@@ -41,6 +41,9 @@ internal sealed class ArrivalApp : IAsyncDisposable
     /// <summary>The storage as the app sees it.</summary>
     public FaultyStore Store { get; }
 
+    /// <summary>The size from which a sweep goes in parts; null for the default.</summary>
+    public long? MaxSweptObjects { get; set; }
+
     public HttpClient Http => _host!.Client;
 
     /// <param name="account">A connection string; null for a directory.</param>
@@ -143,6 +146,12 @@ internal sealed class ArrivalApp : IAsyncDisposable
     {
         worker.Services.AddSingleton<IObjectStore>(Store).AddSingleton<TimeProvider>(_clock);
         PipelineApp.Configure(worker, configuration);
+        worker.Services.AddTransient(services =>
+        {
+            var sweep = ActivatorUtilities.CreateInstance<DatasetSweep>(services);
+            sweep.MaxObjects = MaxSweptObjects ?? sweep.MaxObjects;
+            return sweep;
+        });
     }
 
     private async Task<List<ObjectInfo>> ListAllAsync() =>

@@ -93,9 +93,51 @@ public sealed class ArrivalTests
     }
 
     [Fact]
-    public async Task Sweep_SkipsTheProbeOfDoctor_AndListsATxtFileWithoutRows()
+    public async Task Sweep_OfALargeStore_ContinuesWhereItWasInterrupted()
     {
         await using var app = await ArrivalApp.StartAsync();
+        app.MaxSweptObjects = 10;
+        for (var i = 10; i < 30; i++) await app.CopyAsync($"datasets/d{i}/_notes", "");
+        await app.CopyAsync("datasets/last/a.csv", "id\n1\n");
+        var listed = new List<string>();
+        app.Store.BeforeLookAt = path =>
+        {
+            if (path is not ("d10/" or "d29/")) return;
+            listed.Add(path);
+            if (listed.Count == 2) throw new IOException("The instance was replaced.");
+        };
+
+        await app.SweepAsync();
+        await app.SweepAsync();
+
+        Assert.Equal(["d10/", "d29/", "d29/"], listed);
+        await app.SettleAsync();
+        Assert.Equal([1L], await app.IdsAsync("last"));
+    }
+
+    [Fact]
+    public async Task ExportNamedByAUuid_IsLoadedByItsMarker()
+    {
+        await using var app = await ArrivalApp.StartAsync();
+        await app.QueryAsync("create table t as select 1::bigint as id");
+        await app.CopyAsync($"datasets/t/{Guid.NewGuid()}_11_0-1.parquet", app.Parquet("select 2::bigint as id"));
+        await app.CopyAsync($"datasets/t/0-{Guid.NewGuid()}-0.parquet", app.Parquet("select 3::bigint as id"));
+        await app.SettleAsync();
+        Assert.Equal([1L], await app.IdsAsync("t"));
+
+        await app.CopyAsync("datasets/t/_SUCCESS", "");
+        await app.SettleAsync();
+
+        Assert.Equal([1L, 2L], await app.IdsAsync("t"));
+        Assert.Single(await app.UnloadedAsync("t"));
+    }
+
+    [Theory]
+    [InlineData("on-azure")]
+    [InlineData("")]
+    public async Task Sweep_SkipsTheProbeOfDoctorOnlyOnAzure_AndListsATxtFileWithoutRows(string site)
+    {
+        await using var app = await ArrivalApp.StartAsync(null, ("WEBSITE_SITE_NAME", site), ("PipelineSweepInterval", "1s"));
         var probe = Pipeline.Uploads.ProbeDataset.CreateName();
         await app.CopyAsync($"datasets/{probe}/a.csv", "id\n1\n");
         await app.CopyAsync("datasets/doctor-20261201/a.txt", "id,v\n1,2\n");
@@ -103,7 +145,7 @@ public sealed class ArrivalTests
 
         await app.SettleAsync();
 
-        Assert.Empty(await app.JobsAsync(probe));
+        Assert.Equal(site.Length == 0 ? 1 : 0, (await app.JobsAsync(probe)).Count);
         Assert.Equal([1L], await app.IdsAsync("\"doctor-20261201\""));
         Assert.Equal("notes.txt", Assert.Single(await app.UnloadedAsync("doctor-20261201")).Path);
     }

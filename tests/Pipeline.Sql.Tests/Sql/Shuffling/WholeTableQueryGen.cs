@@ -71,6 +71,8 @@ internal static class WholeTableQueryGen
             + $" FROM {rows} GROUP BY ALL"),
         ("ordered first", $"SELECT {groups}first(any1 ORDER BY {value} DESC, n), last(s ORDER BY x NULLS FIRST, n) FILTER (i > 2)"
             + $" FROM {rows} GROUP BY ALL"),
+        ("extremes with nulls", $"SELECT {groups}arg_max_null(s, n + 100 * i), arg_min_null(any1, n) FILTER (i > 2),"
+            + $" arg_min_nulls_last(i, n + i * 100), arg_max_nulls_last(s, n) FILTER (i > 3) FROM {rows} GROUP BY ALL"),
         ("hyperloglog", $"SELECT {groups}approx_count_distinct(n), approx_count_distinct(any1) FILTER (i > 1) FROM {rows} GROUP BY ALL"),
         ("pivot", $"FROM (SELECT {groups}s, i FROM {rows}) PIVOT (sum(i), count(*) AS c FOR s IN ('a', 'ä' AS e, 'none', NULL))"),
         ("wide pivot", $"PIVOT {rows} ON n % 7 IN (0, 1, 2, 3, 4, 9), i IN (0, 1, 2, 3) USING count(s), max({value}) GROUP BY k"),

@@ -35,6 +35,8 @@ internal sealed class BucketedWindows(Distributor distributor, IReadOnlyList<Win
 
     private PlanColumn PartitionRows => Overall("sum", BucketRows);
 
+    private PlanColumn PeerGroups => Total($"count(DISTINCT row({string.Join(", ", _window.Orders.Select(order => order.Value))}))");
+
     private PlanColumn LocalRow => Local("row_number()", RowOrder);
 
     public static bool Supports(ExpressionCompiler compiler, WindowCallTree call)
@@ -78,7 +80,7 @@ internal sealed class BucketedWindows(Distributor distributor, IReadOnlyList<Win
         "row_number" => $"{RowsBefore} + {LocalRow}",
         "rank" => Rank(),
         "dense_rank" or "rank_dense" =>
-            $"coalesce({Before("sum", Total($"count(DISTINCT {PlaceOf(_window.Orders)})"))}, 0) + {Local("dense_rank()", _window.Orders)}",
+            $"coalesce({Before("sum", PeerGroups)}, 0) + {Local("dense_rank()", _window.Orders)}",
         "percent_rank" => $"CASE WHEN {PartitionRows} > 1 THEN ({Rank()} - 1) / ({PartitionRows} - 1) ELSE 0 END",
         "cume_dist" => $"({RowsBefore} + {Local("count(*)", _window.Orders)}) / {PartitionRows}",
         "ntile" => Tile(SqlText.Number(call.Tiles!.Value)),
