@@ -1,7 +1,6 @@
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
-using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
@@ -98,13 +97,13 @@ internal sealed partial class DatasetSweep(
     private async Task<(long Objects, Dictionary<string, string> Digests)> ListAsync(IReadOnlyList<string>? only, CancellationToken ct)
     {
         var folders = new Dictionary<string, FolderDigest>(StringComparer.Ordinal);
-        var (objects, skipsProbes) = (0L, FlexPlan.IsInUse(configuration));
+        var objects = 0L;
         foreach (var prefix in only?.Select(dataset => $"{dataset}/") ?? [""])
         {
             await foreach (var file in catalog.Store.ListAsync(DatasetFolders.Container, prefix, ct))
             {
                 if (++objects > MaxObjects && only is null) return (objects, []);
-                if (file.Path.Split('/', 2) is not [var dataset, _] || (skipsProbes && ProbeDataset.Is(dataset))) continue;
+                if (file.Path.Split('/', 2) is not [var dataset, _] || ProbeDataset.IsSkipped(dataset, configuration)) continue;
                 if (!folders.TryGetValue(dataset, out var digest)) folders[dataset] = digest = new FolderDigest(dataset);
                 digest.Add(file);
             }

@@ -1,4 +1,5 @@
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -8,7 +9,7 @@ namespace Pipeline.Uploads;
 /// <summary>Starts the jobs that no notification has started: specs in the inbox, and subscriptions to a dataset's last upload.</summary>
 internal sealed partial class JobSweep(
     InboxFunctions inbox, Subscriptions subscriptions, UploadManifests manifests, JobService jobs, IObjectStore store,
-    TimeProvider time, ILogger<JobSweep> logger)
+    IConfiguration configuration, TimeProvider time, ILogger<JobSweep> logger)
 {
     /// <returns>The number of listed objects.</returns>
     public async Task<long> RunAsync(DurableTaskClient client, DateTimeOffset cutoff, CancellationToken ct) =>
@@ -36,7 +37,8 @@ internal sealed partial class JobSweep(
     {
         var all = await new SubscriptionStore(jobs, store).ListAsync(ct);
         var objects = 0L;
-        foreach (var dataset in all.SelectMany(subscription => subscription.Triggers).Distinct().Where(name => !ProbeDataset.Is(name)))
+        var triggers = all.SelectMany(subscription => subscription.Triggers).Distinct();
+        foreach (var dataset in triggers.Where(name => !ProbeDataset.IsSkipped(name, configuration)))
         {
             await TryAsync(dataset, async () =>
             {

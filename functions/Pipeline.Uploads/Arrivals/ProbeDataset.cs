@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Configuration;
+using Pipeline.Jobs;
 
 namespace Pipeline.Uploads;
 
@@ -8,7 +10,8 @@ internal static partial class ProbeDataset
 {
     public static string CreateName() => $"doctor-probe-{Guid.NewGuid().ToString("N")[..8]}";
 
-    public static bool Is(string dataset) => Name().IsMatch(dataset);
+    public static bool IsSkipped(string dataset, IConfiguration configuration) =>
+        Name().IsMatch(dataset) && FlexPlan.IsInUse(configuration);
 
     [GeneratedRegex("^doctor-probe-[0-9a-f]{8}$")]
     private static partial Regex Name();

@@ -139,13 +139,16 @@ public sealed class ArrivalTests
     {
         await using var app = await ArrivalApp.StartAsync(null, ("WEBSITE_SITE_NAME", site), ("PipelineSweepInterval", "1s"));
         var probe = Pipeline.Uploads.ProbeDataset.CreateName();
+        await app.CopyAsync(
+            "jobs/subscriptions/doctor.json",
+            $$"""{ "kind": "batch", "name": "doctor", "tables": { "t": "{{probe}}" }, "query": "from t" }""");
         await app.CopyAsync($"datasets/{probe}/a.csv", "id\n1\n");
         await app.CopyAsync("datasets/doctor-20261201/a.txt", "id,v\n1,2\n");
         await app.CopyAsync("datasets/doctor-20261201/notes.txt", "Visits by day");
 
         await app.SettleAsync();
 
-        Assert.Equal(site.Length == 0 ? 1 : 0, (await app.JobsAsync(probe)).Count);
+        Assert.Equal(site.Length == 0 ? 1 : 0, (await app.JobsAsync("doctor")).Count);
         Assert.Equal([1L], await app.IdsAsync("\"doctor-20261201\""));
         Assert.Equal("notes.txt", Assert.Single(await app.UnloadedAsync("doctor-20261201")).Path);
     }
