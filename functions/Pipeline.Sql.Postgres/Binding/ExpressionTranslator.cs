@@ -69,10 +69,12 @@ internal sealed class ExpressionTranslator(TranslationContext context, Scope sco
         Verbatim verbatim => new Value(verbatim.Sql, SqlType.Unresolved),
         ColumnRef column => Column(column),
         FieldAccess access => Field(access),
-        CastExpr cast => DeclaredTypes.Cast(Translate(cast.Operand), cast.Type, context),
+        CastExpr cast => Cast(cast),
         CaseExpr choice => Case(choice),
         FunctionCall call => new CallTranslator(this).Translate(call),
         Operation { Operands: [RowConstructor, _] } rows => new PredicateTranslator(this).Translate(rows),
+        Operation { Operator: "/" or "%", Operands: [var dividend, var divisor] } division =>
+            Operators.Apply(division.Operator, [Translate(dividend), CaseGuard.Apply(Translate(divisor), scope)], context),
         Operation operation => Operators.Apply(operation.Operator, Translate(operation.Operands), context),
         ScalarSubquery scalar => Scalar(scalar),
         ArraySubquery array => ArrayOf(Subquery(array.Query)),
@@ -141,14 +143,38 @@ internal sealed class ExpressionTranslator(TranslationContext context, Scope sco
 
     private Value FieldOf(Value value, string field) => context.InDuckDb(sql => $"({sql[0]}).{SqlText.Name(field)}", value);
 
+    private Value Cast(CastExpr cast)
+    {
+        var operand = Translate(cast.Operand);
+        var isParsed = (operand.Type.Element ?? operand.Type).Kind == Kind.Text;
+        return DeclaredTypes.Cast(isParsed ? CaseGuard.Apply(operand, scope) : operand, cast.Type, context);
+    }
+
     private Value Case(CaseExpr choice)
     {
         var operand = choice.Operand is null ? null : Casts.Resolve(Translate(choice.Operand));
         var tests = choice.Branches.Select(branch => operand is null ? Boolean(branch.When) : Translate(branch.When)).ToList();
-        var results = Casts.Unify(Translate(choice.Branches.Select(branch => branch.Then).Append(choice.Else)));
         var conditions = operand is null ? tests : Matches(operand, tests);
+        var results = Casts.Unify(Results(choice, conditions));
         var branches = conditions.Zip(results, (condition, result) => $"WHEN {condition} THEN {result} ");
         return new Value($"CASE {string.Concat(branches)}ELSE {results[^1]} END", results[0].Type);
+    }
+
+    private List<Value> Results(CaseExpr choice, List<Value> conditions)
+    {
+        var enclosing = scope.Guards.Count;
+        var results = new List<Value>();
+        foreach (var (branch, condition) in choice.Branches.Zip(conditions))
+        {
+            var guard = CaseGuard.Of(condition.Sql, scope);
+            if (guard is not null) scope.Guards.Add(guard);
+            results.Add(Translate(branch.Then));
+            if (guard is not null) scope.Guards[^1] = guard with { Condition = $"({condition} IS NOT TRUE)" };
+        }
+
+        results.Add(Translate(choice.Else));
+        scope.Guards.RemoveRange(enclosing, scope.Guards.Count - enclosing);
+        return results;
     }
 
     // DuckDB evaluates the operand of a CASE again for each WHEN.

@@ -59,6 +59,9 @@ internal sealed class Scope(Scope? outer, Source source)
     /// <summary>The items of the select list so far. In DuckDB, other expressions may use their names.</summary>
     public List<Column> Outputs { get; } = [];
 
+    /// <summary>What holds in the branches of CASE that are being translated.</summary>
+    public List<CaseGuard> Guards { get; } = [];
+
     /// <summary>The columns of a name. Files have names with capitals, so another case will do if there is no exact match.</summary>
     public static List<Column> Named(IEnumerable<Column> columns, string name)
     {
@@ -85,6 +88,14 @@ internal sealed class Scope(Scope? outer, Source source)
         if (Search(scope => Single(scope.Source.Columns, name)) is not { } found) return FindRelation(name)?.Scalar;
         var hidesExact = found.Name != name && Search(scope => scope.Source.Columns.FirstOrDefault(c => c.Name == name)) is not null;
         return hidesExact ? throw Errors.DifferOnlyByCase(found.Name, name) : found;
+    }
+
+    public IEnumerable<CaseGuard> OuterGuards()
+    {
+        for (var scope = _outer; scope is not null; scope = scope._outer)
+        {
+            foreach (var guard in scope.Guards) yield return guard;
+        }
     }
 
     private T? Search<T>(Func<Scope, T?> find)

@@ -81,7 +81,7 @@ internal static class Aggregates
         {
             Kind.Int2 or Kind.Int4 or Kind.Bool => Value.Cast(sum, SqlType.Int8),
             Kind.Int8 => new Value(sum, SqlType.FromDuckDb("HUGEINT")),
-            Kind.Numeric when type.IsRounded => new Value(sum, SqlType.Rounded(type.Scale)),
+            Kind.Numeric when type.IsRounded => new Value(sum, SqlType.Rounded(type.Scale, type.Rounding)),
             Kind.Numeric => new Value(sum, SqlType.Decimal(SqlType.MaxPrecision, type.Scale) with { PrintsAlike = type.PrintsAlike }),
             Kind.Float4 => Value.Cast(sum, type),
             _ => new Value(sum, type) { Exact = call[0].Exact is { } exact ? () => ExactSum(call, exact()) : null },

@@ -73,7 +73,7 @@ internal static class Arithmetic
         var type = SqlType.Decimal(digits + scale, scale) with
         {
             PrintsAlike = one.PrintsAlike && other.PrintsAlike,
-            IsRounded = one.IsRounded || other.IsRounded,
+            Rounding = SqlType.RoundingOf(one, other),
         };
         if (!widens) return new Value($"({left} {name} {right})", type);
         // To fit a sum into 38 digits, DuckDB must not drop places.

@@ -3,7 +3,7 @@ using static Pipeline.Sql.Postgres.Lambdas;
 
 namespace Pipeline.Sql.Postgres;
 
-/// <summary><c>to_char</c> of a number, for templates such as <c>FM$999,990.00</c>.</summary>
+/// <summary><c>to_char</c> of a number and <c>to_number</c>, for templates such as <c>FM$999,990.00</c>.</summary>
 internal sealed partial class NumberFormat
 {
     private readonly bool _isPadded;
@@ -12,10 +12,12 @@ internal sealed partial class NumberFormat
     private readonly string _fraction;
     private readonly string _suffix;
 
-    private NumberFormat(string template)
+    private NumberFormat(Call call)
     {
+        var template = TimeFormats.Template(call, "9");
         var parts = Template().Match(template) is { Success: true } match ? match.Groups : throw Errors.Unsupported(
-            $"The template '{Errors.Shorten(template)}' of to_char()", "Use FM, 9, 0, commas and a point, with symbols before or after.");
+            $"The template '{Errors.Shorten(template)}' of {call.Name}()",
+            "Use FM, 9, 0, commas and a point, with symbols before or after.");
         _isPadded = !parts["fill"].Success;
         _prefix = parts["prefix"].Value;
         _whole = parts["whole"].Value.ToUpperInvariant().Replace('G', ',');
@@ -25,8 +27,32 @@ internal sealed partial class NumberFormat
 
     private int WholeDigits => _whole.Count(char.IsDigit);
 
-    public static void AddTo(Overloads table) =>
-        table.Add("to_char(numeric|float8|float4, text)", call => new NumberFormat(TimeFormats.Template(call, "9")).Print(call));
+    public static void AddTo(Overloads table)
+    {
+        table.Add("to_char(numeric|float8|float4, text)", call => new NumberFormat(call).Print(call));
+        table.Add("to_number(text, text)", call => new NumberFormat(call).Parse(call[0]));
+    }
+
+    // PostgreSQL skips characters that do not fit, and drops digits for which the template has no place. Here both are errors.
+    private Value Parse(Value text)
+    {
+        var fraction = _fraction.Length == 0 ? "" : $@"(\.\d{{0,{_fraction.Length}}})?";
+        var number = SqlText.Literal($@"\Q{_prefix}\E *[+-]?(\d,?){{0,{WholeDigits}}}{fraction}(\Q{_suffix}\E)? *");
+        var digits = Let(text, x => Errors.FailIf(
+            $"NOT regexp_full_match({x}, {number}) OR regexp_matches(regexp_replace({x}, '{ConsumedPart()}', ''), '[0-9]')",
+            "to_number() of text that does not fit its template is not supported. Change the template, or clean the text and cast it.",
+            $"regexp_replace({x}, '[^-.0-9]', '', 'g')"));
+        return Value.Cast(digits, SqlType.Decimal(SqlType.MaxPrecision, _fraction.Length) with { PrintsAlike = _fraction.Length == 0 });
+    }
+
+    // The part of a text that PostgreSQL reads: a character for each digit and point, and without FM a comma where the template has one.
+    private string ConsumedPart()
+    {
+        var comma = _isPadded ? ",?" : "";
+        var whole = string.Concat(_whole.Select(place => place == ',' ? comma : " ?[+-]?.?"));
+        var fraction = _fraction.Length == 0 ? "" : $"[0-9.,]{{0,{_fraction.Length + 1}}}";
+        return $"^.{{{_prefix.Length}}}{whole}{fraction}";
+    }
 
     private Value Print(Call call) => Value.Text(Let(Rounded(call), number =>
     {

@@ -70,8 +70,8 @@ internal sealed class Casts(TranslationContext context)
     {
         if (!number.Type.IsExact) return number.Kind != column.Kind && column.Kind != Kind.Float8;
         // A column that was declared without a scale would keep all digits in PostgreSQL, so it rejects those that it cannot keep.
-        if (column.IsExact)
-            return number.Type.Scale > column.Scale && (number.Type.IsRounded || column.DuckDb != SqlType.StoredNumeric.DuckDb);
+        var keepsAllDigits = column.DuckDb == SqlType.StoredNumeric.DuckDb && number.Type.Rounding != Rounding.Quotient;
+        if (column.IsExact) return number.Type.Scale > column.Scale && !keepsAllDigits;
         return (number.Constant?.Count(char.IsAsciiDigit) ?? number.Type.Precision) > Numerics.DigitsOf(column);
     }
 
@@ -95,7 +95,7 @@ internal sealed class Casts(TranslationContext context)
             Kind.Numeric => SqlType.Decimal(Math.Max(one.IntegerDigits, other.IntegerDigits) + scale, scale) with
             {
                 PrintsAlike = printsAlike,
-                IsRounded = one.IsRounded || other.IsRounded,
+                Rounding = SqlType.RoundingOf(one, other),
             },
             Kind.Approximate => other,
             Kind.Json => other with { PrintsAlike = printsAlike },

@@ -65,7 +65,8 @@ internal static class Decimals
     /// <summary>The product of two numerics with up to <see cref="MaxProductScale"/> places each.</summary>
     public static Value RoundedProduct(Value left, Value right)
     {
-        var type = SqlType.Rounded(Math.Clamp(Math.Max(left.Type.Scale, right.Type.Scale), QuotientScale, MaxRoundedScale));
+        var rounding = SqlType.RoundingOf(left.Type, right.Type) == Rounding.Quotient ? Rounding.Quotient : Rounding.Product;
+        var type = SqlType.Rounded(Math.Clamp(Math.Max(left.Type.Scale, right.Type.Scale), QuotientScale, MaxRoundedScale), rounding);
         var excess = Math.Max(0, left.Type.Scale + right.Type.Scale - MaxFractionDigits);
         // The three terms have one sign, and only the last has more places than an operand.
         return Value.Cast(Let(Wide(left), Wide(right), (x, y) => string.Join(" + ",

@@ -36,6 +36,18 @@ internal enum Kind
     Other,
 }
 
+/// <summary>Why a numeric's last places are rounded. A result has the later of its operands' reasons.</summary>
+internal enum Rounding
+{
+    None,
+
+    /// <summary>A product had too many places. PostgreSQL would keep them all.</summary>
+    Product,
+
+    /// <summary>A division, which PostgreSQL rounds as well.</summary>
+    Quotient,
+}
+
 /// <summary>The type that PostgreSQL gives a value, and the DuckDB type that holds it.</summary>
 internal sealed record SqlType(Kind Kind, string DuckDb)
 {
@@ -80,8 +92,9 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
     /// <summary>False if PostgreSQL may print a value with other trailing zeros or spaces. Then it cannot become text.</summary>
     public bool PrintsAlike { get; init; } = true;
 
-    /// <summary>Whether it is a numeric whose last places are rounded already, as those of a quotient.</summary>
-    public bool IsRounded { get; init; }
+    public Rounding Rounding { get; init; }
+
+    public bool IsRounded => Rounding != Rounding.None;
 
     public int IntegerDigits => Precision - Scale;
 
@@ -127,7 +140,19 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
     }
 
     /// <summary>The type of a quotient, or of a product that is rounded.</summary>
-    public static SqlType Rounded(int scale) => Decimal(MaxPrecision, scale) with { IsRounded = true, PrintsAlike = false };
+    public static SqlType Rounded(int scale, Rounding rounding = Rounding.Quotient) =>
+        Decimal(MaxPrecision, scale) with { Rounding = rounding, PrintsAlike = false };
+
+    /// <summary>The rounding of a result of two operands.</summary>
+    public static Rounding RoundingOf(SqlType one, SqlType other) => one.Rounding > other.Rounding ? one.Rounding : other.Rounding;
+
+    /// <summary>The type of a table's column. In PostgreSQL, each value of a plain <c>numeric</c> has a scale of its own.</summary>
+    public static SqlType OfColumn(string type) => FromDuckDb(type) switch
+    {
+        var number when number == StoredNumeric => number with { PrintsAlike = false },
+        var array when array.Element == StoredNumeric => array with { Element = StoredNumeric with { PrintsAlike = false } },
+        var other => other,
+    };
 
     public static SqlType ArrayOf(SqlType element) => new(Kind.Array, $"{element.DuckDb}[]") { Element = element };
 
@@ -161,5 +186,8 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
         text.Split('(', ',', ')') is [_, var first, var second, _]
         && byte.TryParse(first, CultureInfo.InvariantCulture, out var precision)
         && byte.TryParse(second, CultureInfo.InvariantCulture, out var scale)
-            ? Decimal(precision, scale) with { IsRounded = (precision, scale) == (MaxPrecision, Decimals.QuotientScale) } : null;
+            ? Decimal(precision, scale) with { Rounding = StoredRounding(precision, scale) } : null;
+
+    private static Rounding StoredRounding(int precision, int scale) =>
+        (precision, scale) == (MaxPrecision, Decimals.QuotientScale) ? Rounding.Quotient : Rounding.None;
 }

@@ -52,6 +52,57 @@ public sealed class NumericTests(DialectSite site, ITestOutputHelper output)
         Assert.Equal(50.005m, await average.ExecuteScalarAsync());
     }
 
+    [Fact]
+    public async Task ColumnWithoutAScale_NeitherLosesNorGainsDigits()
+    {
+        await using var pipeline = await site.OpenPipelineAsync();
+        await pipeline.ExecuteAsync("create table rates (id int, r numeric)");
+        await pipeline.ExecuteAsync("insert into rates values (1, 1.5), (2, 1.0001)");
+
+        await pipeline.ExecuteAsync("update rates set r = r * r * r where id = 1");
+        var cubed = await SqlResult.OfAsync(pipeline, "update rates set r = r * r * r where id = 2");
+        var printed = await SqlResult.OfAsync(pipeline, "select 'USD ' || r from rates");
+
+        Assert.Contains("1.000300030001", cubed.Error?.MessageText);
+        Assert.Contains("round(x, places)", printed.Error?.MessageText);
+        Assert.Equal("3.3750 1.0001", await pipeline.TextAsync("select string_agg(round(r, 4)::text, ' ' order by id) from rates"));
+    }
+
+    [SkippableFact]
+    public async Task ToNumber_AtRandom_EqualsPostgresOrIsRejected()
+    {
+        await using var postgres = await site.OpenPostgresAsync();
+        await using var pipeline = await site.OpenPipelineAsync();
+        var random = new Random(Seeds.Next(output));
+        for (var i = 0; i < TestTier.Count(60, 3000); i++)
+        {
+            var symbol = Any("", "", "$");
+            var template = Any("", "FM") + symbol + Any("9", "9999", "0,000", "999G999", "999,999,999") + Any("", ".9", "D999", ".99%");
+            var text = symbol + Any("", "", " ", "   ") + Any("", "-", "+") + Any("", "7", "012", "1,234", "12,345", "123,456", "123456")
+                + Any("", "", ".", ".5", ".25", ".25%", " ", "-");
+            var sql = $"select round(to_number('{text}', '{template}'), 3)::text";
+
+            if (await SqlResult.OfAsync(pipeline, sql) is { Error: null } result)
+                Assert.Equal((sql, await postgres.TextAsync(sql)), (sql, $"{result.Rows[0][0]}"));
+        }
+
+        string Any(params string[] choices) => choices[random.Next(choices.Length)];
+    }
+
+    [SkippableTheory]
+    [InlineData("to_number('12', '99'), to_number('-1,234.56', '999G999D99'), to_number('$123,456', '$999,999'), to_number(null, '9')")]
+    [InlineData("case when s <> 'none' then (select max(x) from unnest(string_to_array(s, ',')::int[]) x) end")]
+    [InlineData("case i when 0 then -1 else (select sum(g / i) from generate_series(1, 9) g) end")]
+    [InlineData("case when i = 0 then (select v.s::int from (values ('5', 1)) v (s, i)) end")]
+    public async Task TextAsNumber_WithATemplateOrUnderCase_EqualsPostgres(string expressions)
+    {
+        await using var postgres = await site.OpenPostgresAsync();
+        await using var pipeline = await site.OpenPipelineAsync();
+        var sql = $"select {expressions} from (values (0, 'none'), (2, '1,2'), (null, null)) v (i, s) order by i";
+
+        Assert.Equal(await postgres.TextAsync(sql), await pipeline.TextAsync(sql));
+    }
+
     [Theory]
     [InlineData("0.000000001 / 300000000000.0")]
     [InlineData("a / b from (values (1.0, 3), (1.0, 3000000000000)) v (a, b)")]
