@@ -41,7 +41,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     /// <summary>Shares the partitions that a stage reads out among its tasks.</summary>
     [Function(nameof(LayOutPartitions))]
     public Task<StageLayout> LayOutPartitions([ActivityTrigger] BatchTaskRef stage, CancellationToken cancellationToken) =>
-        GuardAsync(new JobRun(stage.JobId, stage.Run), plan => plan.AncestorsOf(stage.Stage).Concat(stage.IsRelay ? [stage.Stage] : []),
+        GuardAsync(stage.JobRun, plan => plan.AncestorsOf(stage.Stage).Concat(stage.IsRelay ? [stage.Stage] : []),
             (plan, token) => runner.DecideAsync(plan, stage, token), stage.StageName,
             error => new StageLayout(0, error), cancellationToken);
 
@@ -86,7 +86,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     }
 
     private Task<TaskReport> GuardAsync(BatchTaskRef task, Func<BatchPlan, BatchTaskRef, CancellationToken, Task<TaskReport>> work, CancellationToken cancellationToken) =>
-        GuardAsync(new JobRun(task.JobId, task.Run), plan =>
+        GuardAsync(task.JobRun, plan =>
             plan.StageOf(task) is RewriteStage ? [] : plan.AncestorsOf(task.Stage).Append(task.Stage), async (plan, token) =>
         {
             var (container, path) = plan.OutputOf(task);
@@ -104,6 +104,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         JobRun run, Func<BatchPlan, IEnumerable<int>> laidOut, Func<BatchPlan, CancellationToken, Task<T>> work, string name,
         Func<JobError, T> failed, CancellationToken cancellationToken, bool sharesLooks = false, bool readsOutline = false)
     {
+        run.EnterTransaction();
         var plan = await (readsOutline
             ? new PlanOutline(plans).ReadAsync(run, cancellationToken) : plans.ReadAsync<BatchPlan>(run, cancellationToken));
         plan = await layouts.ApplyAsync(plan, run, laidOut(plan), cancellationToken);

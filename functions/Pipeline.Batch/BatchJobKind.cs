@@ -56,20 +56,23 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
         };
     }
 
-    async Task ITransactionalJobKind.PrepareAsync(JobSpec spec, TransactionRecord record, TransactionMode mode, CancellationToken ct)
+    async Task<TransactionMode> ITransactionalJobKind.PrepareAsync(
+        JobSpec spec, TransactionRecord record, string? control, CancellationToken ct)
     {
-        var (read, use) = (spec.Once(BatchSpec.Read), Use(spec, ""));
-        var rules = new StagingRules(planner.Publisher, record);
-        var fits = mode == TransactionMode.Outside
-            ? rules.FindObstacle(read, use) is null
-            : mode == read.Handler.TransactionMode && await rules.ModeOfAsync(read, use, ct) != TransactionMode.Outside;
-        if (!fits)
-            throw new SpecException("/query", $"This {read.Handler.CommandOf(read)} cannot be rolled back. Put it after the COMMIT.");
-        if (mode == TransactionMode.Outside) return;
+        var (read, publisher) = (spec.Once(BatchSpec.Read), planner.Publisher);
+        var statement = TransactionHandler.Parse(control ?? "");
         try
         {
-            record = await planner.Publisher.Tables.Transactions.RebaseAsync(record, ct);
-            TransactionScope.Current?.Keep(await new StagingRules(planner.Publisher, record).LockAsync(read, ct));
+            if (statement is not (null or TransactionStatement.LockTables) && record.ControlledStep != record.Step)
+                record = await new TransactionHandler(publisher, record with { ControlledStep = record.Step }).ApplyAsync(statement, ct);
+            var mode = await new StagingRules(publisher, record).AdmitAsync(read, Use(spec, ""), () => Task.CompletedTask, ct);
+            if (mode == TransactionMode.Outside) return mode;
+            record = await publisher.Tables.Transactions.RebaseAsync(record, ct);
+            if (record.LocksReads || statement is TransactionStatement.LockTables)
+                record = await new StagingRules(publisher, record).LockReadsAsync(publisher.Datasets.Relations, read, ct);
+            TransactionScope.Current?.Keep(await new StagingRules(publisher, record).LockAsync(read, ct));
+            // A new temporary table is staged too, so that a restart can create it again.
+            return read.Handler.TransactionMode;
         }
         catch (StorageException e) when (!e.MayHeal)
         {

@@ -20,7 +20,7 @@ public static class BatchOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
-        var first = context.StartRun(job) with { Restarts = job.Restarts?.Count };
+        var first = context.StartRun(job) with { Restarts = job.Restarts?.Count, Transaction = job.Transaction };
         var run = first with { StartedAt = null };
         var progress = new BatchProgress(context.SetCustomStatus);
         progress.Planning();

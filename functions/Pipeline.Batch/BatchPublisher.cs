@@ -156,7 +156,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
                 ? new TableChange("DELETE") { Removed = mine } : null, cancellationToken)
             : await listing.Log.FindAsync(output.Dataset, cancellationToken);
         var (removed, uncommitted) = (new List<string>(), new List<ObjectInfo>());
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{output.Dataset}/", cancellationToken))
+        foreach (var file in await CopyPins.Of(store).ListOwnAsync(output.Dataset, null, cancellationToken))
         {
             if (!DatasetFolders.IsTableFile(file.Path) || !BatchFiles.IsOf(jobId, file.Path)) continue;
             var key = (DeltaPath.FromObject(output.Dataset, file.Path), (string?)null);

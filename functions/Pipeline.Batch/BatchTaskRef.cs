@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -12,7 +13,11 @@ namespace Pipeline.Batch;
 /// <param name="StageName">What people call the stage or level, for instance <c>scan 1 merge 2</c>.</param>
 public sealed record BatchTaskRef(string JobId, string Run, int Stage, int Level, int Index, string StageName)
 {
-    internal JobRun JobRun => new(JobId, Run);
+    internal JobRun JobRun => new(JobId, Run) { Transaction = Transaction };
+
+    /// <summary>The transaction that the job is a statement of; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JobTransaction? Transaction { get; init; }
 
     /// <summary>
     /// Whether it starts without a request for the output of an earlier attempt. That is rare, and <see cref="OvertakenTask"/> finds it.

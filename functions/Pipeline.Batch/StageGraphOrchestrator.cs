@@ -33,7 +33,7 @@ internal sealed class StageGraphOrchestrator(
     private async Task RunStageAsync(int index, BatchShapeStage stage, List<Task> inputs)
     {
         foreach (var input in inputs) await input;
-        var first = new BatchTaskRef(run.JobId, run.Run, index, 0, 0, stage.Name);
+        var first = new BatchTaskRef(run.JobId, run.Run, index, 0, 0, stage.Name) { Transaction = run.Transaction };
         if (Failure is null && stage.Reduces && await LayOutAsync(first, stage) is { } laidOut)
             progress.LaidOut(stage, stage = stage.With(laidOut));
         for (var level = 0; level < stage.Levels().Count && Failure is null; level++)

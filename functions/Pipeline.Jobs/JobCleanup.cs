@@ -20,13 +20,13 @@ public sealed class JobCleanup(IObjectStore store, IEnumerable<IJobRemains> rema
         await context.CallActivityAsync(nameof(RemoveJobFiles), jobId, options);
     }
 
-    /// <summary>Removes a job's working state and result. Its spec, policy, log, cancellation mark and workflow graph stay.</summary>
+    /// <summary>Removes a job's working state and result. Its spec, owner, policy, log, cancellation mark and graph stay.</summary>
     [Function(nameof(RemoveJobFiles))]
     public async Task RemoveJobFiles([ActivityTrigger] string jobId, CancellationToken cancellationToken)
     {
         string[] keep =
         [
-            JobFiles.Spec(jobId), JobFiles.Policy(jobId), JobFiles.Cancelled(jobId),
+            JobFiles.Spec(jobId), JobFiles.Policy(jobId), JobFiles.Cancelled(jobId), JobOwnerFile.PathOf(jobId),
             WorkflowFiles.Shape(jobId), WorkflowFiles.Resumed(jobId), JobDataAccess.MarkerOf(jobId),
         ];
         foreach (var room in remains)

@@ -66,7 +66,7 @@ internal sealed class JobDataAccess(JobService jobs, IObjectStore store)
         var marker = await store.TryReadAllAsync(JobFiles.Container, MarkerOf(jobId), ct);
         // The table may have been pseudonymised after the job was admitted.
         if (marker is null && !await WritesPseudonymsAsync(spec, ct)) return;
-        var owner = marker is null ? (await JobOwnerFile.FindAsync(store, jobId, ct))?.Owner.Name : Encoding.UTF8.GetString(marker);
+        var owner = marker is null ? (await JobOwnerFile.FindAsync(store, jobId, ct))?.Owner?.Name : Encoding.UTF8.GetString(marker);
         if (owner == caller.Name) return;
         throw Forbidden($"Job '{jobId}' writes to a pseudonymised dataset and may hold the real values, so only its owner and operators "
             + "may read or restart it. Read the dataset instead.");

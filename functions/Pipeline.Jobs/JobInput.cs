@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
@@ -23,6 +24,10 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     /// <summary>Who the job runs as; null if it has no owner.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Owner? Owner { get; init; }
+
+    /// <summary>The transaction that the job is a statement of; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JobTransaction? Transaction { get; init; }
 
     /// <summary>The spec's priority; null for the default.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

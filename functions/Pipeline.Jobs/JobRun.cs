@@ -14,8 +14,15 @@ public sealed record JobRun(string JobId, string Run, DateTime? StartedAt = null
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Restarts { get; init; }
 
+    /// <summary>The transaction that the job is a statement of; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JobTransaction? Transaction { get; init; }
+
     /// <summary>The folder, in the container of jobs, of what the run keeps between its tasks.</summary>
     internal string Folder => JobFiles.Work(JobId, Run);
+
+    /// <summary>Runs in the job's transaction until the calling asynchronous method ends.</summary>
+    internal void EnterTransaction() => TransactionScope.EnterJob(JobId, Transaction ?? JobTransaction.OfReleasedJob(JobId));
 }
 
 /// <summary>Names the last run of a job in a blob, so that what it leaves is found without looking through all that the job keeps.</summary>

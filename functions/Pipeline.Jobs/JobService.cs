@@ -70,14 +70,16 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
 
     /// <summary>The same for a query that has become a job, with the names that its request has resolved.</summary>
     internal Task<(string Id, string Kind)> SubmitQueryAsync(
-        DurableTaskClient client, ReadOnlyMemory<byte> json, DatasetCatalog catalog, CancellationToken ct, string? id = null) =>
-        StartAsync(client, Read(json, catalog), id ?? AnalystJobs.NewId(time.GetUtcNow()), null, ct, isIdGenerated: true);
+        DurableTaskClient client, ReadOnlyMemory<byte> json, DatasetCatalog catalog, CancellationToken ct, string? id = null,
+        JobTransaction? transaction = null) =>
+        StartAsync(client, Read(json, catalog), id ?? AnalystJobs.NewId(time.GetUtcNow()), null, ct, transaction, isIdGenerated: true);
 
     private async Task<(string Id, string Kind)> StartAsync(
         DurableTaskClient client, (JobSpec, ReadOnlyMemory<byte>) sent, string? id, Resumption? resumed,
-        CancellationToken cancellationToken, bool isIdGenerated = false)
+        CancellationToken cancellationToken, JobTransaction? transaction = null, bool isIdGenerated = false)
     {
         var (spec, json) = await ExpandAsync(sent, cancellationToken);
+        if (transaction is not null) spec.Keep(transaction);
         // A generated id is nobody else's.
         var isNewId = id is null ? spec.Id is null : isIdGenerated;
         id ??= spec.Id ?? JobId.New(time.GetUtcNow());
@@ -94,6 +96,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             RunSeed = Topology.IsSingleProcess ? null : Guid.NewGuid().ToString("n"),
             Restarts = Topology.IsSingleProcess ? null : new JobRestarts(0, IsStep: false),
             Owner = Owner.OfCaller(),
+            Transaction = transaction,
             Priority = spec.Priority,
             Warnings = warnings,
             FirstWindow = (Queue as SlotLedger)?.FirstWindow ?? 0,
@@ -146,7 +149,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         var claiming = specs.AddAsync(id, spec, json, use, cancellationToken);
         if (!isNewId && !await claiming)
             throw Exists(id);
-        await Task.WhenAll(claiming, JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken));
+        await Task.WhenAll(claiming, JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken, spec.Find<JobTransaction>()));
         if (!await claiming)
             throw Exists(id);
         await new JobDataAccess(this, store).MarkAsync(id, spec, cancellationToken);

@@ -196,21 +196,6 @@ public sealed partial class BlobObjectStore : IObjectStore, IFolderStore
     }
 
     /// <inheritdoc/>
-    public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
-    {
-        var blob = Blob(container, path);
-        if (Pause is not null) await Pause.WaitAsync(container, ct);
-        try
-        {
-            return await blob.DeleteIfExistsAsync(DeleteSnapshotsOption.IncludeSnapshots, cancellationToken: ct);
-        }
-        catch (Exception e) when (IsOfService(e))
-        {
-            throw Failure(e, "deleted", container, path);
-        }
-    }
-
-    /// <inheritdoc/>
     public string? LocalPath(string container, string path)
     {
         CheckContainer(container);
@@ -404,6 +389,8 @@ public sealed partial class BlobObjectStore : IObjectStore, IFolderStore
                 "Give the app's identity the role Storage Blob Data Contributor on the account, or check the account key."),
             RequestFailedException { Status: 0 } => (FirstLine(first),
                 "Check that the account name is correct and that the account (or Azurite) is reachable."),
+            RequestFailedException { ErrorCode: "BlobArchived" } => ("it is in the archive tier",
+                "Move it to an online tier first. To drop its table without that, add PURGE."),
             RequestFailedException failed => ($"{failed.Status} {failed.ErrorCode}",
                 "Try again; if the error persists, check the account's health."),
             _ => (FirstLine(first), "Try again."),

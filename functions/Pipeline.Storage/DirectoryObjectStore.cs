@@ -12,7 +12,7 @@ namespace Pipeline.Storage;
 /// <para>Unlike Blob storage, a file system has no object below another (<c>a</c> and <c>a/b</c>). Some file systems take names that
 /// differ only in case for one. There, an object is still found only by its exact name, and writing a second spelling fails.</para>
 /// </remarks>
-public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingStore
+public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingStore, IConditionalDeletes
 {
     // Of the store itself; no container can have that name.
     private const string Private = ".store";
@@ -148,7 +148,12 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
     }
 
     /// <inheritdoc/>
-    public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
+    public Task<bool> DeleteAsync(string container, string path, CancellationToken ct) => DeleteAsync(container, path, null, ct);
+
+    Task<bool> IConditionalDeletes.DeleteIfMatchAsync(string container, string path, string etag, CancellationToken ct) =>
+        DeleteAsync(container, path, etag, ct);
+
+    private async Task<bool> DeleteAsync(string container, string path, string? etag, CancellationToken ct)
     {
         var file = FileOf(container, path);
         if (!Exists(container, path, file))
@@ -161,7 +166,7 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
         {
             using (await _locks.AcquireAsync($"{container}/{path}", ct))
             {
-                if (!File.Exists(file)) return false;
+                if (!File.Exists(file) || (etag is not null && (await FindAsync(container, path, ct))?.ETag != etag)) return false;
                 PortableFile.Delete(file);
                 DurableFolder.Flush(Path.GetDirectoryName(file)!);
                 DurableFolder.RemoveEmpty(Path.GetDirectoryName(file)!, upTo: Path.Combine(Root, container));

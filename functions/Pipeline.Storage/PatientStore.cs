@@ -6,7 +6,8 @@ namespace Pipeline.Storage;
 
 /// <summary>Has the tasks of jobs wait for some minutes while the store is away, so that an outage costs time and no job. Requests do not wait: who makes
 /// them is told.</summary>
-internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObjectStore, IObjectStoreLayer, IFolderStore, ICopyingStore
+internal sealed class PatientStore(IObjectStore inner, TimeProvider time)
+    : IObjectStore, IObjectStoreLayer, IFolderStore, ICopyingStore, IConditionalDeletes
 {
     /// <summary>How long a task waits.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
@@ -71,6 +72,9 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : IObj
 
     Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
         TryAsync(() => ObjectCopies.TryCopyAsync(inner, container, source, target, ct), null, ct);
+
+    Task<bool> IConditionalDeletes.DeleteIfMatchAsync(string container, string path, string etag, CancellationToken ct) =>
+        TryAsync(() => inner.DeleteIfMatchAsync(container, path, etag, ct), null, ct);
 
     private static UInt128 HashOf(string path) => BitConverter.ToUInt128(SHA256.HashData(MemoryMarshal.AsBytes(path.AsSpan())));
 

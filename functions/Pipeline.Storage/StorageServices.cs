@@ -17,11 +17,11 @@ public static class StorageServices
         ArgumentNullException.ThrowIfNull(configuration);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(provider => new StorageConnections(configuration, provider.GetService<IBuckets>()));
-        services.TryAddSingleton<IObjectStore>(provider => new PatientStore(
+        services.TryAddSingleton<IObjectStore>(provider => new DeferredCopyStore(new PatientStore(
             new ConnectedStore(
                 ObjectStoreFactory.Create(configuration, provider.GetRequiredService<TimeProvider>()),
                 provider.GetRequiredService<StorageConnections>()),
-            provider.GetRequiredService<TimeProvider>()));
+            provider.GetRequiredService<TimeProvider>())));
         services.TryAddSingleton<IDataPolicy, NoDataPolicy>();
         services.TryAddSingleton(provider =>
             new FooterReader(provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<TimeProvider>()));

@@ -6,7 +6,7 @@ namespace Pipeline.Storage;
 /// </summary>
 /// <param name="data">The account of the data.</param>
 /// <param name="working">The account of the working state.</param>
-internal sealed class TwoAccountObjectStore(IObjectStore data, IObjectStore working) : IObjectStore, ICopyingStore
+internal sealed class TwoAccountObjectStore(IObjectStore data, IObjectStore working) : IObjectStore, ICopyingStore, IConditionalDeletes
 {
     private readonly ShuffleRouting _jobs = new(data, working);
 
@@ -45,6 +45,9 @@ internal sealed class TwoAccountObjectStore(IObjectStore data, IObjectStore work
 
     /// <inheritdoc/>
     public string? LocalPath(string container, string path) => For(container).LocalPath(container, path);
+
+    Task<bool> IConditionalDeletes.DeleteIfMatchAsync(string container, string path, string etag, CancellationToken ct) =>
+        Of(container).DeleteIfMatchAsync(container, path, etag, ct);
 
     Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
         ObjectCopies.TryCopyAsync(Of(container), container, source, target, ct);

@@ -66,7 +66,9 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
             }, cancellationToken);
         }
 
-        if (!isKnown && (DeltaPath.IsOfLog(target) || !await store.DeleteAsync(DatasetFolders.Container, target, cancellationToken)))
+        if (isKnown) return;
+        var isOfOthers = CopyLink.IsPin(target) || (await CopyPins.Of(store).PinnedInAsync(dataset, cancellationToken)).Contains(target);
+        if (isOfOthers || DeltaPath.IsOfLog(target) || !await store.DeleteAsync(DatasetFolders.Container, target, cancellationToken))
             throw new NotFoundException($"Dataset '{dataset}' has no file '{path}'. GET /api/datasets/{dataset}/files lists its files.");
     }
 

@@ -101,7 +101,7 @@ internal sealed class UploadSubjects(
         var table = await listing.Log.FindAsync(name, cancellationToken);
         var waiting = (await DatasetUploads.FindAsync(store, name, table, cancellationToken)).Select(f => f.Path).ToHashSet(StringComparer.Ordinal);
         var known = table is null ? [] : table.Files.Keys.Concat(table.Removed.Keys).Select(k => DeltaPath.ToObject(name, k.Path)).ToHashSet(StringComparer.Ordinal);
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{name}/", cancellationToken))
+        foreach (var file in await CopyPins.Of(store).ListOwnAsync(name, table, cancellationToken))
         {
             if (waiting.Contains(file.Path)) yield return (file, Kind.Waiting);
             else if (file.Path.Contains(Parts, StringComparison.Ordinal)) yield return (file, Kind.Part);

@@ -1,8 +1,8 @@
 metadata description = 'Event Grid filters that drop the notifications for unfinished files and for the files that the app writes.'
 
 // Parts of the paths of: a table's log, the window lists and data files of streams, compacted and erased files, parts of large uploads,
-// receipts, files that wait for a commit, transactions, identity counters and claims of names. The output files of jobs have no fixed part
-// in their names, so the app ignores those itself.
+// receipts, files that wait for a commit, transactions, identity counters, claims of names and deferred copies. The output files of jobs
+// have no fixed part in their names, so the app ignores those itself.
 var ownFiles = [
   '/_delta_log/'
   '/_windows/'
@@ -19,6 +19,8 @@ var ownFiles = [
   '/_identity/'
   '/.transaction-'
   '/.claim-'
+  '/_pins/'
+  '/.copy-'
 ]
 
 @export()

@@ -54,7 +54,9 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         QueryTrace.Current?.SetSql(input.Sql, input.Parameters);
         using var transaction = input.Transaction is { } id
             ? await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken) : null;
-        if (transaction is not null && !IsDescribe(request) && await transaction.TryControlAsync(input.Sql, policy, cancellationToken))
+        var control = transaction is null || IsDescribe(request) ? null : TransactionHandler.Parse(input.Sql);
+        if (control is TransactionStatement.LockTables locked) input = input with { Sql = locked.Query };
+        if (transaction is not null && !IsDescribe(request) && await transaction.TryControlAsync(control, policy, cancellationToken))
             return Responses.Ok(new JobResult([], [], 0, []));
         if (transaction is not null && !IsDescribe(request)) await transaction.RebaseAsync(cancellationToken);
         transaction?.Enter();
@@ -65,7 +67,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var translation = await dialect.ApplyAsync(cancellationToken);
         if (input.ParameterTypes is not null)
             return Responses.Ok(new JobResult([], [], 0, []) { ParameterTypes = translation.ParameterTypes });
-        transaction?.LocksReads = translation.LocksRows || input.Isolation != TransactionModes.ReadCommitted;
+        transaction?.LocksReads = control is not null || translation.LocksRows || input.Isolation != TransactionModes.ReadCommitted;
         if (translation.LocksRows && transaction is null && !IsDescribe(request))
         {
             const string Message = "FOR UPDATE and FOR SHARE need a transaction. Begin one, or remove the clause.";
@@ -166,7 +168,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             // Where there is no task hub, as in a command of its own, who asked starts the job.
             if (client is null)
                 return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
-            var (id, kind) = await (transaction is null ? StartAsync(null)
+            var (id, kind) = await (transaction is null ? StartAsync(null, null)
                 : transaction.SubmitAsync(batch!, use, () => jobs.PlanAsync(sent, cancellationToken), StartAsync, cancellationToken));
             QueryTrace.Current?.JobId = id;
             responder.Remember(id);
@@ -174,7 +176,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             return JobsFunctions.Accepted(request, client, id, kind);
         }
 
-        Task<(string Id, string Kind)> StartAsync(string? id) => jobs.SubmitQueryAsync(client, sent, catalog, cancellationToken, id);
+        Task<(string Id, string Kind)> StartAsync(string? id, JobTransaction? within) =>
+            jobs.SubmitQueryAsync(client, sent, catalog, cancellationToken, id, within);
     }
 
     // Neither rows nor an error, which may quote them, leave before the record is stored.

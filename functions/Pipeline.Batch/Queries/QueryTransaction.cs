@@ -27,7 +27,7 @@ internal sealed class QueryTransaction : IDisposable
         (_context, _publisher, _record) = (context, publisher, record);
 
     /// <summary>Whether the transaction fails if another writer changes a table that this statement reads.</summary>
-    public bool LocksReads { get; set; }
+    public bool LocksReads { get => field || _record.LocksReads; set; }
 
     private Transactions Transactions => _publisher.Tables.Transactions;
 
@@ -43,32 +43,31 @@ internal sealed class QueryTransaction : IDisposable
         return new QueryTransaction(context, publisher, record ?? throw TransactionStore.Ended());
     }
 
-    /// <summary>Runs COMMIT, ROLLBACK, SAVEPOINT and ROLLBACK TO. Returns false for other SQL.</summary>
-    public async Task<bool> TryControlAsync(string sql, IDataPolicy policy, CancellationToken ct)
+    /// <summary>Runs a statement that controls the transaction. Returns false for LOCK, which is a query, and for null.</summary>
+    public async Task<bool> TryControlAsync(TransactionStatement? statement, IDataPolicy policy, CancellationToken ct)
     {
-        var statement = IsNew ? null : Parse(sql);
         if (_record.State != TransactionState.Open && statement is not TransactionStatement.Rollback) throw TransactionStore.Ended();
-        var running = statement switch
+        switch (statement)
         {
-            TransactionStatement.Commit => CommitAsync(policy, ct),
-            TransactionStatement.Rollback => Transactions.AbortAsync(_record.Id, hasNoCommit: false, ct),
-            TransactionStatement.Savepoint { Name: var name } => Transactions.SaveAsync(_record, name, ct),
-            TransactionStatement.RollbackTo { Name: var name } => Transactions.RollBackToAsync(_record, name, ct),
-            _ => null,
-        };
-        if (running is not null) await running;
-        return running is not null;
+            case null or TransactionStatement.LockTables:
+                return false;
+            case TransactionStatement.Commit:
+                if (!IsNew) await CommitAsync(policy, ct);
+                return true;
+            case TransactionStatement.Rollback:
+                await Transactions.AbortAsync(_record.Id, hasNoCommit: false, ct);
+                return true;
+            default:
+                _context.Response.Headers[Header] = (await new TransactionHandler(_publisher, _record).ApplyAsync(statement, ct)).Id;
+                return true;
+        }
     }
 
     /// <summary>If the statement <see cref="LocksReads"/>, records the versions of its tables. That begins a new transaction.</summary>
     public async Task LockReadsAsync(RelationCatalog relations, BatchSpec spec, CancellationToken ct)
     {
         if (!LocksReads) return;
-        var names = spec.Tables.Where(table => !table.Value.IsPast && spec.Handler.ReadsRowsOf(table.Key)).Select(table => table.Value.Name)
-            .Where(name => ObjectName.IsSegment(name) && !ConnectedName.Is(name)).Distinct().ToList();
-        // A plain folder has no versions, so it gets its log.
-        var tables = await Concurrent.SelectAsync(names, name => _publisher.Tables.FindAsync(relations, name, ct), ct);
-        _record = await Transactions.AddReadsAsync(_record, tables.OfType<DeltaSnapshot>(), ct);
+        _record = await new StagingRules(_publisher, _record).LockReadsAsync(relations, spec, ct);
         _context.Response.Headers[Header] = _record.Id;
     }
 
@@ -86,37 +85,28 @@ internal sealed class QueryTransaction : IDisposable
     /// <param name="spec">The statement.</param>
     /// <param name="use">The data that it names.</param>
     /// <param name="check">Checks it without running it.</param>
-    /// <param name="submit">Submits it with an id; null for any.</param>
+    /// <param name="submit">Submits it with an id and a transaction, or with neither.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <exception cref="StorageException">It can only run after a COMMIT.</exception>
     public async Task<(string Id, string Kind)> SubmitAsync(
-        BatchSpec spec, DataUse use, Func<Task> check, Func<string?, Task<(string Id, string Kind)>> submit, CancellationToken ct)
+        BatchSpec spec, DataUse use, Func<Task> check, Func<string?, JobTransaction?, Task<(string Id, string Kind)>> submit,
+        CancellationToken ct)
     {
-        var rules = new StagingRules(_publisher, _record);
-        var mode = await rules.ModeOfAsync(spec, use, ct);
-        if (mode == TransactionMode.Outside && rules.FindObstacle(spec, use) is { } table)
-        {
-            // A COMMIT would not help a statement that fails anyway.
-            await check();
-            throw new StorageException($"{spec.Handler.CommandOf(spec)} cannot be rolled back, so it cannot use '{table}', which this "
-                + "transaction has changed. Run it after the COMMIT.")
-            { Code = ErrorCodes.ActiveTransaction };
-        }
-
+        var mode = await new StagingRules(_publisher, _record).AdmitAsync(spec, use, check, ct);
         if (mode == TransactionMode.Outside || (mode == TransactionMode.Reads && !LocksReads && _record is { Tables: [], Grants: [] }))
         {
             TransactionScope.Leave();
-            return await submit(null);
+            return await submit(null, null);
         }
 
         var stages = mode == TransactionMode.Stages;
-        var id = JobId.New(_publisher.Datasets.Time.GetUtcNow()) + TransactionScope.JobSuffix(_record.Id, stages);
+        var id = JobId.New(_publisher.Datasets.Time.GetUtcNow());
         var begins = IsNew;
         await LockReadsAsync(_publisher.Datasets.Relations, spec, ct);
         await Transactions.StartJobAsync(await new StagingRules(_publisher, _record).LockAsync(spec, ct), id, ct);
         try
         {
-            var job = await submit(id);
+            var job = await submit(id, new JobTransaction(_record.Id, stages));
             if (stages) _context.Response.Headers[Header] = _record.Id;
             return job;
         }
@@ -130,25 +120,11 @@ internal sealed class QueryTransaction : IDisposable
 
     public void Dispose() => _scope?.Dispose();
 
-    private static TransactionStatement? Parse(string sql)
-    {
-        try
-        {
-            return TransactionStatement.Parse(sql);
-        }
-        catch (SqlException e)
-        {
-            throw new SpecException("/query", e);
-        }
-    }
-
     private Task CommitAsync(IDataPolicy policy, CancellationToken ct) => AuditScope.RunAsync(async () =>
     {
         var use = new DataUse("query", [], [.. _record.Tables.Select(table => DataUse.Dataset(table.Name))]) { Action = "COMMIT" };
         QueryTrace.Current?.Use = use;
         await policy.EnsureAsync(use, ct);
-        var outcome = await Transactions.CommitAsync(_record, ct);
-        await _publisher.Timings.CleanUpAsync(outcome.Dropped.Select(table => new DroppedRelation(table.Name, table.Id)), ct);
-        QueryAnswer.AddHeaders(_context.Response, outcome.Warnings);
+        QueryAnswer.AddHeaders(_context.Response, await new TransactionHandler(_publisher, _record).CommitAsync(ct));
     });
 }

@@ -9,8 +9,37 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
 {
     private readonly DatasetCatalog _datasets = publisher.Datasets.ForStatement();
 
-    public async Task<TransactionMode> ModeOfAsync(BatchSpec spec, DataUse use, CancellationToken ct)
+    /// <summary>
+    /// How a statement runs. If it needs a COMMIT first, <paramref name="check"/> may find an error that this would not cure.
+    /// </summary>
+    /// <exception cref="StorageException">It cannot run in the transaction.</exception>
+    public async Task<TransactionMode> AdmitAsync(BatchSpec spec, DataUse use, Func<Task> check, CancellationToken ct)
     {
+        var command = spec.Handler.CommandOf(spec);
+        if (record.IsReadOnly && spec.Handler.RoleOf(spec) != Role.Analyst)
+            throw Rejected($"{command} cannot run in a read-only transaction.");
+        var mode = await ModeOfAsync(spec, use, ct);
+        if (mode != TransactionMode.Outside || FindObstacle(spec, use) is not { } table) return mode;
+        await check();
+        throw Rejected($"{command} cannot be rolled back, so it cannot use '{table}', which this transaction has changed.");
+
+        static StorageException Rejected(string reason) =>
+            new($"{reason} Run it after the COMMIT.") { Code = ErrorCodes.ActiveTransaction };
+    }
+
+    /// <summary>Records the versions of the tables that a statement reads, and returns the latest record.</summary>
+    public async Task<TransactionRecord> LockReadsAsync(RelationCatalog relations, BatchSpec spec, CancellationToken ct)
+    {
+        var names = spec.Tables.Where(table => !table.Value.IsPast && spec.Handler.ReadsRowsOf(table.Key)).Select(table => table.Value.Name)
+            .Where(name => ObjectName.IsSegment(name) && !ConnectedName.Is(name)).Distinct().ToList();
+        // A plain folder has no versions, so it gets its log.
+        var tables = await Concurrent.SelectAsync(names, name => publisher.Tables.FindAsync(relations, name, ct), ct);
+        return await publisher.Tables.Transactions.AddReadsAsync(record, tables.OfType<DeltaSnapshot>(), ct);
+    }
+
+    private async Task<TransactionMode> ModeOfAsync(BatchSpec spec, DataUse use, CancellationToken ct)
+    {
+        if (spec.Handler.IsQuery && spec is not { Output: null, Sink: null }) return TransactionMode.Outside;
         var mode = spec.Handler.TransactionMode;
         if (mode == TransactionMode.Stages && spec.Statement is ViewStatement)
             return await CanRefreshAsync(spec.Output!.Dataset, use, ct) ? mode : TransactionMode.Outside;
@@ -36,7 +65,7 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
             ? await publisher.Tables.Transactions.AddReadsAsync(record, [target], ct) : record;
 
     /// <summary>A name that the transaction has changed, and that a statement which is not staged needs; null for none.</summary>
-    public string? FindObstacle(BatchSpec spec, DataUse use) =>
+    private string? FindObstacle(BatchSpec spec, DataUse use) =>
         ChangedNames(spec).FirstOrDefault(name => spec.Statement switch
         {
             AccessStatement access => NameScope.Same(access.On.Name, name),

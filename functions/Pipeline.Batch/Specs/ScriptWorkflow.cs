@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Pipeline.Jobs;
 using Pipeline.Sql;
-using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -75,15 +74,8 @@ internal static class ScriptWorkflow
     private static void Append(JsonObject steps, JsonObject step, ScriptStatement? statement = null)
     {
         if (steps.Count > 0) step["after"] = new JsonArray(steps.GetAt(steps.Count - 1).Key);
-        var name = StepName + SqlText.Number(steps.Count + 1);
-        if (statement?.Block is { } block)
-        {
-            var isWritten = step.ContainsKey("output") || step.ContainsKey("sink");
-            var mode = isWritten ? TransactionMode.Outside : StatementHandler.For(StatementParser.Classify(statement.Text)).TransactionMode;
-            name = new TransactionStep(name, block, mode).Name;
-        }
-
-        steps[name] = step;
+        if (statement?.Block is { } block) step[TransactionStep.Field] = new TransactionStep(block, statement.Control).ToJson();
+        steps[StepName + SqlText.Number(steps.Count + 1)] = step;
     }
 
     // A workflow within another has parameters of its own.

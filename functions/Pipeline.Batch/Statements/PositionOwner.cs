@@ -36,9 +36,28 @@ internal sealed class PositionOwner(BatchSpec spec, DatasetVersion table, DeltaS
             throw Taken($"a job or step '{_name}' outside this {(table.Workflow is "" ? "job" : "workflow")}", _name, "NEW-NAME");
         if (!mayRepeat && (position.From == ReadPosition.Lost || ofSource.From == ReadPosition.Lost))
             throw Repeats($"Dataset '{output!.Dataset}' was replaced since the last run, so it is unknown which rows it has.");
+        List<ReadPosition> claims = _isNamed ? [ofSource] : [ofSource, ofWorkflow];
+        if (output?.Transactions.ContainsKey(position.AppId) == false && FindInFormerLog(mayRepeat) is { } former)
+            return (former, [position, .. claims]);
         if (!mayRepeat && position.From == ReadPosition.None && (IsOthers(ofSource) || HasUnclaimedPosition()))
             throw Repeats($"Dataset '{source.Dataset}' is not the table that earlier runs read: it was deleted and created again.");
-        return (position, _isNamed ? [ofSource] : [ofSource, ofWorkflow]);
+        return (position, claims);
+    }
+
+    // The job's position from before the table was renamed or brought back, which stays as it is; null for none.
+    private ReadPosition? FindInFormerLog(bool mayRepeat)
+    {
+        foreach (var (id, lastVersion) in (TableLineage.Of(source.Metadata).FormerLogs ?? []).Reverse())
+        {
+            var position = Read($"{ReadPosition.Prefix}{id}/{_name}", source.Version);
+            if (position.From == ReadPosition.None || (!_isNamed && IsOthers(Read($"{WorkflowClaims}{id}/{_name}", Hash(table.Workflow)))))
+                continue;
+            if (position.From >= 0 && position.From <= lastVersion) return position with { To = position.From };
+            return mayRepeat ? null
+                : throw Repeats($"Earlier runs have read '{source.Dataset}' under another name, up to an unknown version.");
+        }
+
+        return null;
     }
 
     private static bool IsOthers(ReadPosition claim) => claim.From >= 0 && claim.From != claim.To;

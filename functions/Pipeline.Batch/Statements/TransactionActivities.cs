@@ -32,11 +32,7 @@ public sealed class TransactionActivities(BatchPublisher publisher)
         var records = publisher.Datasets.Log.Transactions;
         var record = await records.FindAsync(end.Transaction, ct);
         if (end.Commits && record is { State: TransactionState.Open })
-        {
-            var committed = await Transactions.CommitAsync(record, ct);
-            await publisher.Timings.CleanUpAsync(committed.Dropped.Select(table => new DroppedRelation(table.Name, table.Id)), ct);
-            return committed.Warnings;
-        }
+            return await new TransactionHandler(publisher, record).CommitAsync(ct);
 
         // This completes a transaction that has decided to commit.
         await Transactions.AbortAsync(end.Transaction, hasNoCommit: false, ct);

@@ -28,6 +28,7 @@ internal sealed class PlanTask(JobSpecs specs, BatchPlanner planner, JobPlans pl
     {
         var watch = Stopwatch.StartNew();
         DataFlow.EnterJob(run.JobId);
+        run.EnterTransaction();
         var preparing = PrepareAsync(run, ct);
         run = run with { StartedAt = null };
         try

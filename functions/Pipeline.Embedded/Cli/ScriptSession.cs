@@ -82,7 +82,7 @@ internal sealed class ScriptSession(CliContext context, AppConnection app) : IAs
     {
         _searchPath = null;
         if (statements.Exists(statement => SqlSession.NeedsId(StatementParser.Parse(statement.Text)))) _id ??= SqlSession.NewId();
-        if (statements.Find(HasRows) is { } query)
+        if (statements.Find(statement => statement.Control is null && HasRows(statement)) is { } query)
             context.Note($"Line {query.Line} is part of a transaction, so it runs, but its rows are not printed.");
         var spec = await file.Script!.ToSpec(SqlScript.Print(statements)) with { Text = file.Text, Updates = file.Updates };
         await ExecuteAsync(context, app, InSession(spec), statements[0].Line);

@@ -26,6 +26,7 @@ internal sealed record MaintenanceDuty(
         Of<CompactionFunctions>("temporary-tables", OfTables, (tables, _, ct) => tables.ExpireTemporaryTablesAsync(ct)),
         Of<CompactionFunctions>("dropped-tables", OfTables, (tables, _, ct) => tables.ExpireDroppedTablesAsync(ct)),
         Of<CompactionFunctions>("vacant-logs", OfTables, (tables, _, ct) => tables.ExpireVacantLogsAsync(ct)),
+        Of<CompactionFunctions>("empty-folders", OfTables, (tables, _, ct) => tables.RemoveEmptyFoldersAsync(ct)),
         Of<CompactionFunctions>("row-retention", OfTables, (tables, _, ct) => tables.ExpireRowsAsync(ct)),
         Of<CompactionFunctions>("compaction", OfTables, (tables, client, ct) => tables.CompactAllAsync(client, ct)),
         Of<QueryHistory>("query-history", OfJobs, (queries, _, ct) => queries.SweepAsync(ct)),

@@ -122,7 +122,14 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
         _savepoints.Add(new Savepoint(name, _committed, Staged, api.Transaction, settings.State));
     }
 
-    public void Release(string name) => Truncate(IndexOf(name));
+    public async Task ReleaseAsync(string name)
+    {
+        var index = IndexOf(name);
+        // The app knows only those from after its own transaction has begun.
+        if (_savepoints.FindIndex(index, savepoint => savepoint.Transaction is not null) is >= 0 and var first)
+            await api.ControlAsync(_savepoints[first].Transaction!, $"RELEASE s{first}");
+        Truncate(index);
+    }
 
     public async Task RollbackToAsync(string name)
     {

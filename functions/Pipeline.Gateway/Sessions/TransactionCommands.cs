@@ -10,12 +10,13 @@ internal sealed class TransactionCommands(Session session)
     /// <summary>Returns the command tag; null for another statement.</summary>
     public async Task<string?> TryRunAsync(SqlTokenList sql, CancellationToken ct)
     {
-        if (sql.Word(0) == "LOCK") return await LockAsync(sql, ct);
         if (Parse(sql) is not { } statement) return null;
         if (statement is TransactionStatement.Commit or TransactionStatement.Rollback) return await EndAsync(statement);
         if (statement is not TransactionStatement.RollbackTo) _transaction.EnsureUsable();
         switch (statement)
         {
+            case TransactionStatement.LockTables tables:
+                return await LockAsync(tables, ct);
             case TransactionStatement.Begin begin:
                 SetModes(begin.Modes);
                 _transaction.Begin();
@@ -30,7 +31,7 @@ internal sealed class TransactionCommands(Session session)
                 await _transaction.SaveAsync(savepoint.Name, ct);
                 break;
             case TransactionStatement.Release release:
-                _transaction.Release(release.Name);
+                await _transaction.ReleaseAsync(release.Name);
                 break;
             case TransactionStatement.RollbackTo rollback:
                 if (_transaction.Staged > 0) session.Catalog.Invalidate();
@@ -73,19 +74,13 @@ internal sealed class TransactionCommands(Session session)
         if (modes.IsReadOnly is { } isReadOnly) session.Settings.Set("default_transaction_read_only", isReadOnly ? "on" : "off");
     }
 
-    // In every mode, it makes the COMMIT check the table, as FOR UPDATE does.
-    private async Task<string> LockAsync(SqlTokenList sql, CancellationToken ct)
+    private async Task<string> LockAsync(TransactionStatement.LockTables tables, CancellationToken ct)
     {
-        _transaction.EnsureUsable();
         if (!session.Api.HasTransactions)
             throw PgException.Unsupported("LOCK needs transactions, and each statement commits by itself here.");
         if (_transaction is { Status: 'I', HasMoreStatements: false })
             throw new PgException(SqlState.NoTransaction, "LOCK needs a transaction. Start one with BEGIN.");
-        if (sql.Word(sql.Count - 1) == "NOWAIT")
-            throw PgException.Unsupported("NOWAIT is not supported. Nobody waits for a lock here: the later COMMIT fails. Remove it.");
-        var start = sql.Word(1) == "TABLE" ? 2 : 1;
-        var end = Enumerable.Range(start, sql.Count - start).FirstOrDefault(index => sql.Word(index) == "IN", sql.Count);
-        var query = new AppSql($"SELECT 1 FROM {sql.Slice(start, end)} LIMIT 0 FOR UPDATE", "postgres");
+        var query = new AppSql($"{tables.Query} FOR UPDATE", "postgres");
         await using var rows = await _transaction.QueryAsync(query, ct);
         return "LOCK TABLE";
     }

@@ -141,7 +141,8 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
 
     private bool Opens(AccessNode node, AccessNode source) => rules.On(node.Subject).Grants.Concat(rules.On(node.Schema?.Subject).Grants)
         .Where(grant => grant.AppliesTo(_user) && !grant.IsAfter(node.Succession))
-        .Any(grant => grant.Opens.Contains(source.Subject, StringComparer.OrdinalIgnoreCase) || OpensLater(grant, node, source));
+        .Any(grant => grant.Opens.Intersect([source.Subject, source.FormerSubject], StringComparer.OrdinalIgnoreCase).Any()
+            || OpensLater(grant, node, source));
 
     private bool OpensLater(Grant grant, AccessNode node, AccessNode source)
     {

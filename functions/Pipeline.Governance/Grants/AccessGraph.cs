@@ -41,7 +41,10 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     {
         var latest = await GetAllVersionsAsync(DataUse.Dataset(version.Name));
         if (succession is null && latest.Lineage == version.Metadata!.Configuration.GetValueOrDefault(TableLineage.Setting)) return this;
-        return With(rules, [await WithLineageAsync(latest, version.Metadata!) with { Succession = succession, IsPlainView = false }]);
+        var past = await WithLineageAsync(latest, version.Metadata!);
+        var owners = latest.Sources.Where(edge => edge.Move is not null && edge.EndedAt > TableLineage.Of(version.Metadata).Revision)
+            .Select(edge => edge with { EndedAt = null });
+        return With(rules, [past with { Sources = [.. past.Sources, .. owners], Succession = succession, IsPlainView = false }]);
     }
 
     /// <summary>What has a name now.</summary>
@@ -70,6 +73,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     private async Task<AccessNode> FollowAsync(SourceRef source)
     {
         var current = await GetAllVersionsAsync(source.Subject);
+        if (source.Move is { } move) return await FollowPredecessorAsync(source, move, current);
         if (source.Through is { } path && source.TableId == current.TableId && await IsUnchangedAsync(path, source.Subject))
         {
             var views = path.Names().Select(view => source.Versions.Within(SourceRef.Current(DataUse.Dataset(view))));
@@ -91,6 +95,21 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         var deleted = source.Versions.Narrow(new AccessNode(source.Subject) { Sources = [.. stored] });
         var successors = tombstone.RenamedTo.Select(name => source with { Subject = name });
         return named with { Sources = [.. named.Sources, .. deleted.Sources, .. successors], IsPlainView = false };
+    }
+
+    // Only its own grants count here: its sources are in the lineage of the name that it has left.
+    private async Task<AccessNode> FollowPredecessorAsync(SourceRef edge, TableMove move, AccessNode current)
+    {
+        var tombstone = await documents.Tombstones.FindAsync(edge.Subject, ct);
+        var renamed = tombstone?.At >= move.At ? tombstone.RenamedTo.Where(name => name != DataUse.Dataset(move.From)) : [];
+        List<SourceRef> later = [.. renamed.Select(name => edge with { Subject = name })];
+
+        // Once it is gone, grants that nobody has touched leave the decision to the name that they were copied from.
+        var grants = rules.On(edge.Subject);
+        var addsNothing = current.TableId != edge.TableId && (!grants.IsClosed || grants.CopiedFrom == move.From)
+            && current.Schema?.Subject == (await SchemaOfAsync(move.From)).Subject;
+        var node = addsNothing ? new AccessNode($"former/{edge.Subject}") : current;
+        return node with { Sources = later, Ancestors = [], IsPlainView = false, FormerSubject = DataUse.Dataset(move.From) };
     }
 
     // Its reader knows a table by the name that it had.
@@ -195,7 +214,8 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     private async Task<AccessNode> WithLineageAsync(AccessNode node, DeltaMetadata table)
     {
         var id = TableLineage.IdOf(table);
-        var stored = TableLineage.Of(table).Sources;
+        var lineage = TableLineage.Of(table);
+        var stored = lineage.Sources;
         var ofJobs = (rules.SourcesFromJobs?.GetValueOrDefault(id) ?? [])
             .Except(stored.Where(source => source is { Via: null, EndedAt: null }).Select(source => source.Name));
         return node with
@@ -203,7 +223,11 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
             TableId = id,
             Lineage = table.Configuration.GetValueOrDefault(TableLineage.Setting),
             Ancestors = [.. DataUse.Datasets(stored.Where(source => source.EndedAt is null).Select(source => source.Name)).Distinct()],
-            Sources = [.. await NearestAsync(stored), .. ofJobs.Select(subject => new SourceRef(subject))],
+            Sources =
+            [
+                .. await NearestAsync(stored), .. ofJobs.Select(subject => new SourceRef(subject)),
+                .. (lineage.Predecessors ?? []).Select(SourceRef.Of),
+            ],
         };
     }
 
@@ -247,7 +271,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         {
             Creator = owner,
             // Others cannot see the sources that its transaction has given its tables.
-            IsPrivate = IsPrivate(use) || (rules.HasGrants && TransactionScope.IsJob(id)),
+            IsPrivate = IsPrivate(use) || (rules.HasGrants && (submission?.Transaction ?? JobTransaction.OfReleasedJob(id)) is not null),
             Sources = [.. use.Subjects.Where(subject => subject != DataUse.Result(id)).Select(EdgeTo)],
         };
 

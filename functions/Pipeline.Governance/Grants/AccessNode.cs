@@ -32,6 +32,9 @@ internal sealed record AccessNode(string Subject)
     /// <summary>If it stands for an earlier version, the end of that version.</summary>
     public Succession? Succession { get; init; }
 
+    /// <summary>The subject under which its rows were read, if it has been swapped out of that; otherwise null.</summary>
+    public string? FormerSubject { get; init; }
+
     public bool IsPlainView { get; init; }
 
     public bool IsMissing { get; init; }

@@ -45,6 +45,9 @@ internal sealed record AccessList(Identity? Owner, bool IsClosed, IReadOnlyList<
 {
     public static AccessList Open { get; } = new(null, IsClosed: false, []);
 
+    /// <summary>The dataset that a rename has copied them from; null if it has not, or they have been changed since.</summary>
+    public string? CopiedFrom { get; init; }
+
     /// <summary>A user's privilege. No grant covers a column that was dropped before it.</summary>
     public Privilege GrantedTo(Identity user, Succession? version = null) => Grants
         .Where(grant => grant.AppliesTo(user) && !(grant.IsAfter(version) && version!.HasDroppedColumns))

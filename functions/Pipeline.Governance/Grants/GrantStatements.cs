@@ -42,7 +42,7 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
             AccessStatement.Revoke => change.Revoke(statement.Privileges, names),
             _ => change.SetOwner(names[0]),
         };
-        return (check.Rules.With(node.Subject, after), change.Notices);
+        return (check.Rules.With(node.Subject, after with { CopiedFrom = null }), change.Notices);
     }
 
     public async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct)

@@ -185,7 +185,7 @@ internal sealed class GrantedAccess(
             var isSuperseded = !moved.IsClosed && rules.On(DataUse.Dataset(newName)).IsClosed;
             if (moved == AccessList.Open || isSuperseded) return rules;
             warnings = LostGrants(newName, rules, moved);
-            return rules.With(DataUse.Dataset(newName), moved);
+            return rules.With(DataUse.Dataset(newName), moved with { CopiedFrom = dataset });
         }, ct);
         return warnings;
     }

@@ -16,6 +16,9 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
     /// <inheritdoc cref="DataSource.EndedAt"/>
     public long? EndedAt { get; init; }
 
+    /// <summary>Set if it leads to a <see cref="Predecessor"/>.</summary>
+    public TableMove? Move { get; init; }
+
     /// <summary>Whether its reader has listed all that it had been made from.</summary>
     public bool IsVersioned { get; init; }
 
@@ -39,6 +42,10 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
         Versions = source.Revision is null ? VersionScope.All : listed,
     };
 
+    /// <summary>The edge from the earlier versions under a name to the table that they were of.</summary>
+    public static SourceRef Of(Predecessor table) =>
+        new(DataUse.Dataset(table.Name), table.Id) { EndedAt = table.EndedAt, Move = table.Move };
+
     /// <summary>One edge that is at least as strict as each of several to the same name.</summary>
     public static SourceRef Merge(IEnumerable<SourceRef> edges) =>
         edges.Select(edge => edge with { Versions = VersionScope.All, UsedBy = null }).Distinct().ToList() switch
@@ -48,6 +55,7 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
             {
                 EndedAt = same.TrueForAll(edge => edge.EndedAt is not null) ? same.Max(edge => edge.EndedAt) : null,
                 IsVersioned = same.TrueForAll(edge => edge.IsVersioned),
+                Move = same.MinBy(edge => edge.Move?.At)!.Move,
             },
         };
 }

@@ -21,8 +21,8 @@ internal sealed class Tombstones(IObjectStore store, TimeProvider time)
         {
             var found = await ReadAsync(subject, ct);
             // Tables that had one name share an entry, so that a table which is rebuilt every hour does not grow its tombstone.
-            var merged = sources.Union(found?.Value.Sources ?? []).GroupBy(source => (source.Subject, source.ReadBy))
-                .Select(SourceRef.Merge);
+            var merged = sources.Union(found?.Value.Sources ?? [])
+                .GroupBy(source => (source.Subject, source.ReadBy, source.Move?.From)).Select(SourceRef.Merge);
             var tombstone = new Tombstone(time.GetUtcNow(), [.. merged], [.. renamedTo.Union(found?.Value.RenamedTo ?? [])]);
             try
             {

@@ -42,7 +42,7 @@ internal abstract class VersionScope
             return table.Sources.Where(WasRead).Select(edge => edge.IsVersioned ? Within(edge) : edge);
 
             bool WasRead(SourceRef edge) => edge.EndedAt is { } end
-                ? end > revision && revisions.Contains(edge.Subject)
+                ? end > revision && (edge.Move is not null || revisions.Contains(edge.Subject))
                 : !edge.IsVersioned || revisions.Contains(edge.Subject);
         }
     }

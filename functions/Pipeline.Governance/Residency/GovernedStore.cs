@@ -6,7 +6,7 @@ namespace Pipeline.Governance;
 /// <summary>The store as rooms see it: every opening and writing of what has a policy asks the rules first, and the audit log only
 /// grows.</summary>
 internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules)
-    : IObjectStore, IObjectStoreLayer, IGuardedStore, ICopyingStore
+    : IObjectStore, IObjectStoreLayer, IGuardedStore, ICopyingStore, IConditionalDeletes
 {
     public IObjectStore Inner => inner;
 
@@ -47,14 +47,11 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules)
         return isCopied;
     }
 
-    public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
-    {
-        KeepAudit(container);
-        await AuditScope.FlushAsync();
-        var existed = await inner.DeleteAsync(container, path, ct);
-        Access.AfterChange(container, path);
-        return existed;
-    }
+    public Task<bool> DeleteAsync(string container, string path, CancellationToken ct) =>
+        DeleteAsync(container, path, () => inner.DeleteAsync(container, path, ct));
+
+    public Task<bool> DeleteIfMatchAsync(string container, string path, string etag, CancellationToken ct) =>
+        DeleteAsync(container, path, () => inner.DeleteIfMatchAsync(container, path, etag, ct));
 
     public string? LocalPath(string container, string path)
     {
@@ -72,6 +69,15 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules)
     public Task PrefetchAsync(string container, string path, CancellationToken ct) =>
         GovernedSubject.Of(container, path) is { } subject ? rules.PrefetchAsync(subject, ct) : Task.CompletedTask;
 
+    private async Task<bool> DeleteAsync(string container, string path, Func<Task<bool>> delete)
+    {
+        KeepAudit(container);
+        await AuditScope.FlushAsync();
+        var existed = await delete();
+        Access.AfterChange(container, path);
+        return existed;
+    }
+
     private async ValueTask BeforeWriteAsync(string container, string path, CancellationToken ct)
     {
         KeepAudit(container);
@@ -79,7 +85,7 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules)
         {
             if (!subject.IsOfJob && NeedsGrant(subject, path))
                 await Access.EnsureFileAsync(subject.Name, Privilege.Modify, ct);
-            await rules.EnsureWriteAsync(subject, ct);
+            await rules.EnsureWriteAsync(subject, isCommit: DeltaPath.IsInLogFolder(path), ct);
         }
 
         await AuditScope.FlushAsync();

@@ -42,7 +42,9 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
         var (container, name) = Split(subject);
         var hasVacantLog = container == DatasetFolders.Container
             && (await RelationProbe.ReadAsync(store, name, cancellationToken)).LogStart > 0;
-        await foreach (var found in store.ListAsync(container, $"{name}/", cancellationToken))
+        var objects = hasVacantLog ? (await CopyPins.Of(store).ListOwnAsync(name, null, cancellationToken)).ToAsyncEnumerable()
+            : store.ListAsync(container, $"{name}/", cancellationToken);
+        await foreach (var found in objects)
         {
             if (hasVacantLog && DeltaPath.IsInLogFolder(found.Path))
                 continue;
@@ -54,11 +56,21 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
 
     /// <summary>Writes a policy.</summary>
     /// <exception cref="ConditionFailedException">There is another version than was asked for.</exception>
-    public async Task WriteAsync(string subject, ResidencyPolicy policy, WriteCondition condition, CancellationToken cancellationToken)
+    public async Task<ObjectInfo> WriteAsync(string subject, ResidencyPolicy policy, WriteCondition condition, CancellationToken ct)
     {
         var (container, name) = Split(subject);
-        await store.WriteAsync(container, $"{name}/{ResidencyPolicy.FileName}", new MemoryStream(policy.ToJson()), condition, cancellationToken);
+        using var json = new MemoryStream(policy.ToJson());
+        var written = await store.WriteAsync(container, $"{name}/{ResidencyPolicy.FileName}", json, condition, ct);
         Forget(subject);
+        return written;
+    }
+
+    /// <summary>Gives a subject the policy of its sources.</summary>
+    /// <exception cref="ConditionFailedException">It has one.</exception>
+    public async Task InheritAsync(string subject, ResidencyPolicy policy, CancellationToken ct)
+    {
+        var written = await WriteAsync(subject, policy, WriteCondition.IfAbsent, ct);
+        if (written.Container == DatasetFolders.Container) await InheritedPolicy.MarkAsync(store, written, ct);
     }
 
     /// <summary>Takes a policy away.</summary>

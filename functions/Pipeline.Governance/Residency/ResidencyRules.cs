@@ -76,7 +76,7 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
     }
 
     /// <summary>Makes sure that data may be written here, and has it inherit the policies of what it is made of.</summary>
-    public async ValueTask EnsureWriteAsync(GovernedSubject subject, CancellationToken cancellationToken)
+    public async ValueTask EnsureWriteAsync(GovernedSubject subject, bool isCommit, CancellationToken cancellationToken)
     {
         var current = await CurrentUseAsync(subject, cancellationToken);
         if (subject.IsAside && current is not null)
@@ -94,12 +94,14 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
         DataFlow.BecomeConfidential();
         await RecordUseAsync(subject, use.By, "write", [.. use.Inputs, subject.Name], verdict, cancellationToken);
         Enforce(verdict);
-        if (verdict.Inherited is not { } inherited || (await policies.FindAsync(subject.Name, fresh: false, cancellationToken)).Policy is not null)
+        // A cached policy may have gone with the last table of that name.
+        if (verdict.Inherited is not { } inherited
+            || (await policies.FindAsync(subject.Name, fresh: isCommit, cancellationToken)).Policy is not null)
             return;
         try
         {
             await RecordInheritedAsync(use, subject, inherited, verdict, cancellationToken);
-            await policies.WriteAsync(subject.Name, inherited, WriteCondition.IfAbsent, cancellationToken);
+            await policies.InheritAsync(subject.Name, inherited, cancellationToken);
         }
         catch (ConditionFailedException)
         {

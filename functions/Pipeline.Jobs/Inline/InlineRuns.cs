@@ -61,7 +61,11 @@ internal sealed class InlineRuns(IObjectStore store, TimeProvider time, IJobObse
     }
 
     private static JobRun RunOf(JobInput job) =>
-        new(job.Id, JobOrchestration.RunOf(job.RunSeed!, job.Id), job.SubmittedAt?.UtcDateTime) { Restarts = 0 };
+        new(job.Id, JobOrchestration.RunOf(job.RunSeed!, job.Id), job.SubmittedAt?.UtcDateTime)
+        {
+            Restarts = 0,
+            Transaction = job.Transaction,
+        };
 
     private static string PathOf(JobRun run) => $"{run.Folder}outcome.json";
 

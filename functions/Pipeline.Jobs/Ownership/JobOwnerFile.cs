@@ -5,13 +5,16 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>Who submitted a job.</summary>
-/// <param name="Owner">The user.</param>
+/// <param name="Owner">The user; null for the app.</param>
 /// <param name="At">When.</param>
 /// <param name="Hidden">The inputs that the user could read only through views.</param>
-internal sealed record JobSubmission(Identity Owner, DateTimeOffset At, IReadOnlyList<string> Hidden)
+internal sealed record JobSubmission(Identity? Owner, DateTimeOffset At, IReadOnlyList<string> Hidden)
 {
     /// <summary>The user as the owner of a schedule that the job creates.</summary>
     public Owner? RunsAs { get; init; }
+
+    /// <inheritdoc cref="JobInput.Transaction"/>
+    public JobTransaction? Transaction { get; init; }
 }
 
 /// <summary>Stores a job's owner for its tasks and for grants, neither of which can read the orchestration's input.</summary>
@@ -20,13 +23,19 @@ internal static class JobOwnerFile
     /// <summary>Its path in the container of jobs.</summary>
     public static string PathOf(string jobId) => $"{jobId}/owner";
 
-    /// <summary>Stores the current user, if there is one.</summary>
-    public static async Task WriteAsync(IObjectStore store, string jobId, DataUse use, DateTimeOffset now, CancellationToken ct)
+    /// <summary>Stores the current user and the transaction, if there is either.</summary>
+    public static async Task WriteAsync(
+        IObjectStore store, string jobId, DataUse use, DateTimeOffset now, CancellationToken ct, JobTransaction? transaction = null)
     {
-        if (Caller.Current is not { } caller)
+        var caller = Caller.Current;
+        if (caller is null && transaction is null)
             return;
         var readable = await DataAccess.Of(store).FilterAsync(use.ViewSources, source => source, ct);
-        var submission = new JobSubmission(caller.ToIdentity(), now, [.. use.ViewSources.Except(readable)]) { RunsAs = Owner.OfCaller() };
+        var submission = new JobSubmission(caller?.ToIdentity(), now, [.. use.ViewSources.Except(readable)])
+        {
+            RunsAs = Owner.OfCaller(),
+            Transaction = transaction,
+        };
         using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(submission, StoredJson.Options));
         try
         {
@@ -35,7 +44,7 @@ internal static class JobOwnerFile
         catch (ConditionFailedException)
         {
             // The same spec may be sent twice, but another user's job must not become one's own by that.
-            if ((await FindAsync(store, jobId, ct))?.Owner.Is(caller.Name) == false)
+            if ((await FindAsync(store, jobId, ct))?.Owner?.Is(caller?.Name) == false)
                 throw new ConflictException($"Another user has a job with the id '{jobId}'. Choose another id.");
         }
     }

@@ -24,7 +24,7 @@ internal sealed class TaskUserMiddleware(IObjectStore store) : IFunctionsWorkerM
         {
             if (DataFlow.Current?.JobId is not { } jobId) return null;
             if (owners.TryGetValue(jobId, out var known)) return known;
-            return await JobOwnerFile.FindAsync(store, jobId, ct) is { Owner: var owner } ? owners[jobId] = owner : null;
+            return await JobOwnerFile.FindAsync(store, jobId, ct) is { Owner: { } owner } ? owners[jobId] = owner : null;
         }
     }
 }

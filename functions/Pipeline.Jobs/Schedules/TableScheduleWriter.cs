@@ -86,7 +86,7 @@ internal sealed class TableScheduleWriter(JobService jobs, DatasetCatalog datase
 
     private async Task<Owner?> OwnerOfAsync(string jobId, CancellationToken ct)
     {
-        if (await JobOwnerFile.FindAsync(datasets.Store, jobId, ct) is not { } submission) return null;
+        if (await JobOwnerFile.FindAsync(datasets.Store, jobId, ct) is not { Owner: not null } submission) return null;
         var owner = await jobs.Owners.PinAsync(submission.RunsAs ?? new Owner(submission.Owner.Name, Role.Submitter), ct);
         // A user who was added since then only has the same name.
         return owner.UserCreatedAt > submission.At + s_clockSkew ? owner with { UserCreatedAt = null } : owner;

@@ -44,6 +44,7 @@ internal static class CorrectedWorkflow
         }
 
         bool IsChanged(WorkflowStep step) =>
-            before.GetValueOrDefault(step.Name) is not { } old || old.IsCheck != step.IsCheck || !JsonElement.DeepEquals(old.Job, step.Job);
+            before.GetValueOrDefault(step.Name) is not { } old || old.IsCheck != step.IsCheck || old.Transaction != step.Transaction
+            || !JsonElement.DeepEquals(old.Job, step.Job);
     }
 }

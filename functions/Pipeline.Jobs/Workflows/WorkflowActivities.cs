@@ -28,11 +28,12 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
             if (graph.Faults.Count > 0)
                 throw new SpecException(graph.Faults);
             var resumed = await WorkflowFiles.FindAsync<Resumption>(store, WorkflowFiles.Resumed(run.JobId), token);
-            var shape = new WorkflowShape(
-                TransactionStep.WithoutUndone([.. graph.Spec.Steps.Select((step, i) => new StepShape(
-                    step.Name, step.Kind, graph.DependsOn[i], step.Retries, step.RetryDelay,
-                    resumed?.Completed.GetValueOrDefault(step.Name)))]),
-                graph.Spec.ParallelSteps);
+            var steps = graph.Spec.Steps.Select((step, i) => new StepShape(
+                step.Name, step.Kind, graph.DependsOn[i], step.Retries, step.RetryDelay, resumed?.Completed.GetValueOrDefault(step.Name))
+            {
+                Transaction = step.Transaction,
+            });
+            var shape = new WorkflowShape(await TransactionStep.WithoutUndoneAsync(store, [.. steps], token), graph.Spec.ParallelSteps);
             await plans.WriteAsync(run, new Plan(shape, [.. graph.Spec.Steps.Select(step => step.Job)], resumed)
             {
                 IsBackfill = graph.Spec.IsBackfill,
@@ -60,16 +61,22 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 var job = plan.IsBackfill
                     ? JsonObject.Create(plan.Jobs[attempt.Step])
                     : await CommandSteps.LinkAsync(attempt, plan.Shape, plan.Jobs, plan.Resumed, specs, token);
-                var staged = TransactionStep.Parse(name);
-                var record = staged is null ? null : await StartAsync(staged, attempt, plan.Shape, token);
+                var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
+                var staged = TransactionStep.Of(plan.Shape.Steps[attempt.Step]);
+                var record = staged is null ? null : await StartAsync(staged, attempt, id, plan.Shape, token);
                 using var scope = record is null ? null : TransactionScope.Enter(record);
                 var (spec, json) = await jobs.ExpandAsync(
                     jobs.Read(JsonSerializer.SerializeToUtf8Bytes(job, StoredJson.Options)), token, isStep: true);
-                var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
                 attempt.Owner?.ToCaller().Enter();
-                if (staged is not null) await TransactionalKindOf(spec).PrepareAsync(spec, record!, staged.Mode, token);
+                var transaction = staged is null ? null : await JoinAsync(staged, record!, id, spec, token);
                 await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
-                return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name) { Priority = spec.Priority };
+                if (staged is not null && transaction is null)
+                    await WorkflowFiles.WriteAsync(store, WorkflowFiles.Unstaged(id), true, token);
+                return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name)
+                {
+                    Priority = spec.Priority,
+                    Transaction = transaction,
+                };
             }
             catch (Exception e) when (e is SpecException or DataPolicyException or ConflictException)
             {
@@ -108,15 +115,30 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 new Dictionary<string, long> { ["steps"] = count }));
         }, error => new WorkflowOutcome(null, error), cancellationToken);
 
-    private async Task<TransactionRecord> StartAsync(TransactionStep step, StepAttempt attempt, WorkflowShape shape, CancellationToken ct)
+    private async Task<TransactionRecord> StartAsync(
+        TransactionStep step, StepAttempt attempt, string job, WorkflowShape shape, CancellationToken ct)
     {
         attempt.Owner?.ToCaller().Enter();
         var isFirst = !shape.Steps.Take(attempt.Step).Any(step.SharesTransactionWith);
-        return await step.StartAsync(new TransactionStore(store, time), attempt.Run.JobId, isFirst, ct);
+        return await step.StartAsync(new TransactionStore(store, time), attempt, job, isFirst, ct);
     }
 
-    private ITransactionalJobKind TransactionalKindOf(JobSpec spec) => jobs.KindOf(spec) as ITransactionalJobKind
-        ?? throw new SpecException("/kind", "This step has a name that is reserved for the statements of scripts. Choose another.");
+    // Returns null for a statement that commits by itself.
+    private async Task<JobTransaction?> JoinAsync(
+        TransactionStep step, TransactionRecord record, string job, JobSpec spec, CancellationToken ct)
+    {
+        var kind = jobs.KindOf(spec) as ITransactionalJobKind ?? throw new SpecException("/kind", "Only SQL can be part of a transaction.");
+        var mode = await kind.PrepareAsync(spec, record, step.Control, ct);
+        if (mode == TransactionMode.Outside)
+        {
+            return JobTransaction.OfReleasedJob(job) is null ? null
+                : throw new SpecException("/query", "This statement cannot be rolled back. Put it after the COMMIT.");
+        }
+
+        var transaction = new JobTransaction(record.Id, Stages: mode == TransactionMode.Stages);
+        spec.Keep(transaction);
+        return transaction;
+    }
 
     private Task<T> GuardAsync<T>(
         JobRun run, string task, Func<CancellationToken, Task<T>> work, Func<JobError, T> failed, CancellationToken ct) =>
@@ -147,6 +169,10 @@ public sealed record StepAttempt(JobRun Run, int Step, int Attempt)
 /// <param name="Error">Why it must not start.</param>
 public sealed record StepAdmission(string Orchestrator, string Kind, string Name, JobError? Error = null)
 {
+    /// <summary>The transaction that the job is a statement of; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JobTransaction? Transaction { get; init; }
+
     /// <summary>The spec's priority; null for the default.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Priority { get; init; }

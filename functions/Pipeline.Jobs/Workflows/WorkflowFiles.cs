@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
@@ -10,7 +11,12 @@ namespace Pipeline.Jobs;
 /// <param name="Retries">How often it is run again after a failure.</param>
 /// <param name="RetryDelay">The wait before that.</param>
 /// <param name="ReusedJob">The job that completed it in an earlier workflow; null if it has to run.</param>
-public sealed record StepShape(string Name, string Kind, IReadOnlyList<int> DependsOn, int Retries, TimeSpan RetryDelay, string? ReusedJob);
+public sealed record StepShape(string Name, string Kind, IReadOnlyList<int> DependsOn, int Retries, TimeSpan RetryDelay, string? ReusedJob)
+{
+    /// <summary>Null unless it is a statement of a transaction.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal TransactionStep? Transaction { get; init; }
+}
 
 /// <summary>A workflow's graph. It is stored, so that the steps can be shown, cancelled and deleted.</summary>
 /// <param name="Steps">The steps.</param>
@@ -63,7 +69,8 @@ internal static class WorkflowFiles
     /// <summary>The id of a step's job: <c>daily--train--2</c> for <c>train[2]</c>, and <c>--retry1</c> at the end for a retry.</summary>
     public static string JobIdOf(string workflow, string step, int attempt)
     {
-        if (attempt == 1 && TransactionStep.Parse(step) is { Mode: not TransactionMode.Outside } staged) return staged.JobIdOf(workflow);
+        if (attempt == 1 && ReleasedTransactionStep.Parse(step) is { Mode: not TransactionMode.Outside } staged)
+            return staged.JobIdOf(workflow);
         var name = step.Replace("[", Separator, StringComparison.Ordinal).TrimEnd(']');
         var id = $"{workflow}{Separator}{name}{(attempt > 1 ? $"{Separator}retry{attempt - 1}" : "")}";
         return id.Length <= JobId.MaxLength ? id : $"{id[..(JobId.MaxLength - 14)]}{Separator}{Fingerprint.Of(id)[..12]}";
@@ -71,6 +78,9 @@ internal static class WorkflowFiles
 
     /// <summary>The <see cref="WorkflowShape"/>.</summary>
     public static string Shape(string id) => $"{id}/steps.json";
+
+    /// <summary>Marks the job of a transaction's statement that commits by itself.</summary>
+    public static string Unstaged(string job) => $"{job}/unstaged.json";
 
     /// <summary>The <see cref="Resumption"/>, if there is one.</summary>
     public static string Resumed(string id) => $"{id}/resumed.json";

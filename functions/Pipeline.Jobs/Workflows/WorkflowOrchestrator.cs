@@ -110,7 +110,7 @@ public sealed class WorkflowOrchestrator
             _states[index] = new StepState(StepStatus.Running, attempt);
             Show();
             var error = await (attempt == earlier ? RecoverAsync(index, attempt) : AttemptAsync(index, attempt));
-            if (TransactionStep.Parse(step.Name) is { } staged) error = await AfterStatementAsync(index, staged, error);
+            if (TransactionStep.Of(step) is { } staged) error = await AfterStatementAsync(index, staged, error);
             var status = error is null ? StepStatus.Completed : error.IsCancellation ? StepStatus.Canceled
                 : attempt > step.Retries || MayHaveCommitted(error) ? StepStatus.Failed : StepStatus.Retrying;
             _states[index] = new StepState(status, attempt);
@@ -127,8 +127,6 @@ public sealed class WorkflowOrchestrator
     // A transaction ends with its last statement, or with the first that fails.
     private async Task<JobError?> AfterStatementAsync(int index, TransactionStep step, JobError? error)
     {
-        if (error is null && step.Mode == TransactionMode.Outside)
-            _warnings = ReadWarnings.Join(_warnings, [$"{step.Statement} cannot be staged, so it has committed by itself."]);
         if (error is null && _shape.Steps.Skip(index + 1).Any(step.SharesTransactionWith)) return null;
         try
         {
@@ -169,11 +167,14 @@ public sealed class WorkflowOrchestrator
                 RunSeed = _job.RunSeed,
                 Restarts = _job.Restarts is null ? null : new JobRestarts(0, IsStep: true),
                 Owner = _job.Owner,
+                Transaction = admitted.Transaction,
                 Priority = admitted.Priority ?? _job.Priority,
                 FirstWindow = _job.FirstWindow,
             };
             var output = await _context.CallSubOrchestratorAsync<JobOutput>(
                 admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));
+            if (TransactionStep.Of(step) is not null && (admitted.Transaction ?? JobTransaction.OfReleasedJob(id)) is null)
+                _warnings = ReadWarnings.Join(_warnings, [$"{step.Name} cannot be staged, so it has committed by itself."]);
             return Complete(index, id, output, _context.CurrentUtcDateTime - started);
         }
         catch (TaskFailedException e) when (_job.Restarts is not null && !JobFailedException.Is(e.FailureDetails))

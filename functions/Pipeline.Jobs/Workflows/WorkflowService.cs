@@ -27,7 +27,7 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
             if (status == StepStatus.Canceled && IsSuccess(step, job))
                 status = StepStatus.Completed;
             var note = status is not (StepStatus.Failed or StepStatus.Retrying) ? job?.Progress?.Note
-                : job?.Output is { } rows ? WorkflowOrchestrator.CheckFailure(rows.Rows)
+                : job?.Output is { } rows && step.Shape.Kind == WorkflowSpec.Check ? WorkflowOrchestrator.CheckFailure(rows.Rows)
                 : job is not null ? (await ConfidentialErrors.ShowAsync(store, job, token)).Error?.Message
                 : (await WorkflowFiles.FindAsync<JobError>(
                 store, WorkflowFiles.Rejection(id, step.Index, step.State.Attempts), token))?.Message;
@@ -127,8 +127,9 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
     private static Resumption NestedOf(Resumption resumed, string step) =>
         resumed.Nested.TryGetValue(step, out var nested) ? nested : resumed.Nested[step] = new Resumption([], []);
 
+    // The COMMIT after a transaction's last job is a part of that step.
     private static bool IsSuccess(Step step, JobView? job) =>
-        job?.Output is { } output && (step.Shape.Kind != WorkflowSpec.Check || output.Rows == 0);
+        job?.Output is { } output && TransactionStep.Of(step.Shape) is null && (step.Shape.Kind != WorkflowSpec.Check || output.Rows == 0);
 
     private static string GroupOf(string step) => step.Split('[')[0];
 

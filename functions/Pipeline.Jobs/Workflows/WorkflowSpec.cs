@@ -17,6 +17,9 @@ internal sealed record WorkflowStep(string Name, string Group, string Pointer, J
     /// <summary>Whether it fails if its query returns rows.</summary>
     public bool IsCheck { get; init; }
 
+    /// <summary>Null unless it is a statement of a transaction.</summary>
+    public TransactionStep? Transaction { get; init; }
+
     public int Retries { get; init; }
 
     public TimeSpan RetryDelay { get; init; }
@@ -48,7 +51,7 @@ internal sealed partial record WorkflowSpec(IReadOnlyList<WorkflowStep> Steps, i
     private const string Index = "index";
 
     /// <summary>The fields of a step that are the workflow's, not the job's.</summary>
-    private static readonly string[] s_stepFields = ["after", "forEach", "retries", "retryDelay"];
+    private static readonly string[] s_stepFields = ["after", "forEach", "retries", "retryDelay", TransactionStep.Field];
 
     internal static class Fields
     {
@@ -62,6 +65,8 @@ internal sealed partial record WorkflowSpec(IReadOnlyList<WorkflowStep> Steps, i
         public static readonly SpecField<int?> StepRetries = StepTable.Integer("retries", 0, 20, "Overrides the workflow's retries.");
         public static readonly SpecField<TimeSpan?> StepRetryDelay = StepTable.Time("retryDelay", TimeSpan.Zero, TimeSpan.FromDays(1),
             "Overrides the workflow's retryDelay.");
+        public static readonly SpecField<SpecReader?> Transaction = StepTable.Section(TransactionStep.Field, TransactionStep.Fields.Table,
+            "Set by Pipeline on the steps that it makes of a script's statements between BEGIN and COMMIT.");
         public static readonly SpecField<string?> File = StepTable.Text("file",
             "For the command line: a .sql file or a job spec, relative to the workflow. The step's other fields override the file's.");
 
@@ -156,6 +161,7 @@ internal sealed partial record WorkflowSpec(IReadOnlyList<WorkflowStep> Steps, i
         {
             After = after,
             IsCheck = isCheck,
+            Transaction = TransactionStep.Read(step.Read(Fields.Transaction)),
             Retries = step.Read(Fields.StepRetries) ?? retries,
             RetryDelay = step.Read(Fields.StepRetryDelay) ?? delay,
         };

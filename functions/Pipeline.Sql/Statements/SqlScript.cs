@@ -11,6 +11,11 @@ internal sealed record ScriptStatement(string Text, int Line, IReadOnlyList<stri
     /// <summary>The transaction that it is part of; null for none.</summary>
     public ScriptBlock? Block { get; init; }
 
+    /// <summary>
+    /// The SAVEPOINT, LOCK or the like that it stands for, in which case its text is a query without rows; otherwise null.
+    /// </summary>
+    public string? Control { get; init; }
+
     /// <summary>The statement after blank lines, so that its errors have the line numbers of the script.</summary>
     public string InPlace => new string('\n', Line - 1) + Text;
 }
@@ -26,7 +31,7 @@ internal static class SqlScript
     /// <summary>Whether SQL has several statements.</summary>
     public static bool Is(string sql) => sql.AsSpan().TrimEnd().TrimEnd(';').Contains(';') && Split(sql).Skip(1).Any();
 
-    /// <summary>The statements, without those that set the search path, or begin or end a transaction.</summary>
+    /// <summary>The statements, without those that set the search path, or only begin or end a transaction.</summary>
     /// <exception cref="SqlException">One of them is invalid or not supported, so none should run.</exception>
     public static List<ScriptStatement> Parse(string sql)
     {
@@ -41,9 +46,9 @@ internal static class SqlScript
             counted = part.Start;
             try
             {
-                if (TrySetSearchPath(part.Text, ref searchPath) || TryBeginOrEnd(part.Text, statements, ref begun)) continue;
-                StatementParser.Parse(part.Text);
-                statements.Add(new ScriptStatement(part.Text, line, searchPath));
+                if (TrySetSearchPath(part.Text, ref searchPath)) continue;
+                var statement = new ScriptStatement(part.Text, line, searchPath);
+                if (!TryAddControl(statement, statements, ref begun)) Add(statement, statements);
             }
             catch (SqlException e) when (e.Position is { } position)
             {
@@ -58,14 +63,15 @@ internal static class SqlScript
     /// <summary>The statements of one <see cref="ScriptBlock"/> as a script, in which each keeps its line.</summary>
     public static string Print(IReadOnlyList<ScriptStatement> block)
     {
-        var script = new StringBuilder("BEGIN;");
+        var script = new StringBuilder(TransactionStatement.Parse(block[0].Control ?? "") is TransactionStatement.Begin ? "" : "BEGIN;");
         var line = 1;
         foreach (var statement in block)
         {
             var path = statement.SearchPath is { } schemas ? SqlText.Literal(string.Join(',', schemas)) : "DEFAULT";
             script.Append("SET search_path = ").Append(path).Append(';');
-            script.Append('\n', statement.Line - line).Append(statement.Text).Append(';');
-            line = statement.Line + statement.Text.AsSpan().Count('\n');
+            var text = statement.Control ?? statement.Text;
+            script.Append('\n', Math.Max(0, statement.Line - line)).Append(text).Append(';');
+            line = statement.Line + text.AsSpan().Count('\n');
         }
 
         return script.Append(block[0].Block!.Commits ? "COMMIT" : "ROLLBACK").ToString();
@@ -107,21 +113,42 @@ internal static class SqlScript
         }
     }
 
-    // The open transaction starts with the statement at an index.
-    private static bool TryBeginOrEnd(string sql, List<ScriptStatement> statements, ref int? begun)
+    // Several changes of columns in one ALTER are a transaction, unless they turn out to be part of another.
+    private static void Add(ScriptStatement next, List<ScriptStatement> statements)
     {
-        if (TransactionStatement.Parse(sql) is not { } statement) return false;
-        var tokens = new SqlTokens(sql);
-        var begins = statement is TransactionStatement.Begin { Modes: var modes }
-            && modes is { Isolation: null or TransactionModes.ReadCommitted, IsReadOnly: not true };
-        if (!begins && statement is not (TransactionStatement.Commit or TransactionStatement.Rollback))
-            throw tokens.Unsupported("A savepoint or a transaction's mode in a script", "Remove it, or use --postgres-port.");
+        try
+        {
+            StatementParser.Parse(next.Text);
+            statements.Add(next);
+        }
+        catch (SqlException) when (AlterActions.Split(next.Text) is { Count: > 1 } actions)
+        {
+            var block = new ScriptBlock(statements.Count + 1, Commits: true);
+            foreach (var action in actions) Add(next with { Text = action, Block = block }, statements);
+        }
+    }
+
+    // The open transaction starts with the statement at an index.
+    private static bool TryAddControl(ScriptStatement next, List<ScriptStatement> statements, ref int? begun)
+    {
+        if (TransactionStatement.Parse(next.Text) is not { } control) return false;
+        var tokens = new SqlTokens(next.Text);
+        var begins = control is TransactionStatement.Begin;
         if (begins && begun is not null) throw tokens.Error("A transaction is open already. End it with COMMIT first.");
         if (!begins && begun is null) throw tokens.Error($"{tokens.Peek()} needs an earlier BEGIN.");
-        var commits = statement is TransactionStatement.Commit;
-        for (var i = begun ?? statements.Count; i < statements.Count; i++)
-            statements[i] = statements[i] with { Block = new ScriptBlock(begun!.Value + 1, commits) };
-        begun = begins ? statements.Count : null;
+        begun ??= statements.Count;
+        if (control is TransactionStatement.Commit or TransactionStatement.Rollback)
+        {
+            var block = new ScriptBlock(begun.Value + 1, Commits: control is TransactionStatement.Commit);
+            for (var i = begun.Value; i < statements.Count; i++) statements[i] = statements[i] with { Block = block };
+            begun = null;
+        }
+        else if (control is not TransactionStatement.Begin { Modes: { Isolation: null, IsReadOnly: null } })
+        {
+            var query = (control as TransactionStatement.LockTables)?.Query ?? "SELECT 1 LIMIT 0";
+            statements.Add(next with { Text = query, Control = next.Text });
+        }
+
         return true;
     }
 }

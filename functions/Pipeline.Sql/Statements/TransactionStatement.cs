@@ -38,7 +38,8 @@ internal sealed record TransactionModes(string? Isolation = null, bool? IsReadOn
 /// <summary>A statement that controls a transaction. Scripts, the query API and the PostgreSQL port all parse it here.</summary>
 internal abstract record TransactionStatement
 {
-    private static readonly string[] s_verbs = ["BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT", "SAVEPOINT", "RELEASE", "SET"];
+    private static readonly string[] s_verbs =
+        ["BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT", "SAVEPOINT", "RELEASE", "SET", "LOCK"];
 
     /// <summary>Null for other SQL.</summary>
     /// <exception cref="SqlException">It is one, but invalid or not supported.</exception>
@@ -50,12 +51,27 @@ internal abstract record TransactionStatement
         tokens.Skip();
         var statement = verb switch
         {
+            "LOCK" => ParseLock(tokens),
             "SET" => ParseSet(tokens),
             "SAVEPOINT" => new Savepoint(SavepointName(tokens)),
             "RELEASE" => new Release(SavepointName(tokens)),
             _ => ParseBeginOrEnd(verb, tokens),
         };
         return statement is null || tokens.AtEnd ? statement : throw tokens.Unexpected("the end of the statement");
+    }
+
+    private static LockTables ParseLock(SqlTokens tokens)
+    {
+        tokens.Accept("TABLE");
+        var tables = tokens.Until("a table", "IN", "NOWAIT");
+        if (tokens.Accept("IN"))
+        {
+            tokens.Until("a lock mode", "MODE");
+            tokens.Expect("MODE");
+        }
+
+        if (tokens.At("NOWAIT")) throw tokens.Unsupported("NOWAIT", "Nobody waits for a lock here: the later COMMIT fails. Remove it.");
+        return new LockTables($"SELECT 1 FROM {tables} LIMIT 0");
     }
 
     private static SetModes? ParseSet(SqlTokens tokens)
@@ -88,6 +104,9 @@ internal abstract record TransactionStatement
 
     /// <summary>Sets the modes of the open transaction, or the session's default.</summary>
     public sealed record SetModes(TransactionModes Modes, bool IsDefault) : TransactionStatement;
+
+    /// <summary>In every mode, it makes the COMMIT check the tables of a query.</summary>
+    public sealed record LockTables(string Query) : TransactionStatement;
 
     public sealed record Commit : TransactionStatement;
 

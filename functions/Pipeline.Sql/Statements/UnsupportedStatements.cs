@@ -16,7 +16,7 @@ internal static class UnsupportedStatements
 
     private static readonly Dictionary<string, string> s_verbs = ByWord(
         ("BEGIN START COMMIT END ROLLBACK ABORT SAVEPOINT RELEASE LOCK",
-            "Put BEGIN, the statements and COMMIT into one script, or use --postgres-port, which also has savepoints."),
+            "Put BEGIN, the statements and COMMIT into one script, or use --postgres-port."),
         ("REASSIGN", "Write ALTER TABLE … OWNER TO for each object."),
         ("SET RESET USE PRAGMA", "The only setting is search_path, which lasts for a .sql file, a prompt or a connection."),
         ("VACUUM CLUSTER REINDEX CHECKPOINT", "Old files are deleted automatically. To compact a table, write OPTIMIZE."),

@@ -45,9 +45,13 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
             ? $"UNDROP cannot bring back those files in the folder of '{table.Dataset}' that are not part of the table." : null;
     }
 
-    /// <summary>Copies what is about to be dropped. Temporary tables and the parts of streams are left out.</summary>
+    /// <summary>Retains what is about to be dropped. Temporary tables and the parts of streams are left out.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <param name="isReplaced">Whether another table takes over its log, which keeps the versions of those before it.</param>
     /// <returns>The version of a table that was copied, and what the user must be told.</returns>
-    public async Task<(long? Version, IReadOnlyList<string> Warnings)> RetainAsync(string name, CancellationToken ct)
+    public async Task<(long? Version, IReadOnlyList<string> Warnings)> RetainAsync(
+        string name, CancellationToken ct, bool isReplaced = false)
     {
         if (SchemaNames.IsTemporary(name) || Retention <= TimeSpan.Zero) return (null, []);
         var relation = await datasets.Relations.FindOrUnreadableAsync(name, ct);
@@ -65,7 +69,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         var copy = await AddEntryAsync(name, VersionOf(table.Metadata.Id, table.Version), TableRules.CreatorOf(table), false, ct);
         try
         {
-            await CopyAsync(relation, copy, "DROP", ct);
+            var (own, first) = isReplaced ? await TableReplacement.OwnVersionsAsync(datasets.Log, table, ct) : (table, 0);
+            await CopyAsync(Relation.Of(own), copy, "DROP", ct, first);
             return (table.Version, warnings);
         }
         catch (ObjectNotFoundException)
@@ -120,7 +125,9 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     {
         try
         {
-            if (await ReadEntryAsync(dataset, ct) is not { } entry || IsExpired(entry)) await DeleteAsync(dataset, ct);
+            var entry = await ReadEntryAsync(dataset, ct);
+            if (entry is null ? await _store.HasObjectsAsync(Container, $"{dataset}/", ct) : IsExpired(entry))
+                await DeleteAsync(dataset, ct);
         }
         catch (DataPolicyException)
         {
@@ -168,7 +175,7 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         return dataset;
     }
 
-    private async Task CopyAsync(Relation source, string target, string operation, CancellationToken ct)
+    private async Task CopyAsync(Relation source, string target, string operation, CancellationToken ct, long firstVersion = 0)
     {
         RunAsApp(source.Name, target);
         // The marks of earlier copies stay in a log, so each has its own.
@@ -181,8 +188,16 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         }
 
         if (last is not null) await _deletion.FinishAsync(last, ct);
-        if (source.Table is { } table) await new TableCopy(datasets, table, target, run) { Operation = operation }.CopyAsync(ct);
-        else if (!await ViewFiles.TryWriteAsync(_store, target, source.View!, replaces: false, ct)) throw TableRename.Taken(target);
+        if (source.Table is { } table)
+        {
+            var deferred = Contains(target) ? table : null;
+            await new TableCopy(datasets, table, target, run) { Operation = operation, FirstVersion = firstVersion, Deferred = deferred }
+                .CopyAsync(ct);
+        }
+        else if (!await ViewFiles.TryWriteAsync(_store, target, source.View!, replaces: false, ct))
+        {
+            throw TableRename.Taken(target);
+        }
     }
 
     private async Task DeleteAsync(string dataset, CancellationToken ct)

@@ -21,6 +21,9 @@ internal sealed record RelationProbe(bool HasLog, ObjectInfo? ViewFile, bool Has
     /// <summary>Identifies the version of a table or a view; null if only reading it would tell.</summary>
     public string? Version => HasLog ? Cached?.Version : ViewFile?.ETag;
 
+    /// <summary>False if no table has been deleted under the name, as far as its log tells.</summary>
+    public bool MayFollowAnotherTable => (LogStart ?? Cached?.Snapshot.Layout.FirstEntry) != 0;
+
     public static RelationProbe Of(LogProbe cached) => new(HasLog: true, ViewFile: null, HasObjects: true) { Cached = cached };
 
     public static async Task<RelationProbe> ReadAsync(IObjectStore store, string name, CancellationToken ct)
@@ -42,10 +45,23 @@ internal sealed record RelationProbe(bool HasLog, ObjectInfo? ViewFile, bool Has
     {
         var listing = DeltaLogListing.AllAsync(store, name, ct);
         var viewFile = store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
-        var hasObjects = store.ListAsync(DatasetFolders.Container, $"{name}/", ct)
-            .AnyAsync(file => !DeltaPath.IsInLogFolder(file.Path), ct).AsTask();
+        var hasObjects = HasMoreThanLeftoversAsync(store, name, ct);
         await Task.WhenAll(listing, viewFile, hasObjects);
         return await listing is { IsVacant: true } log
             ? new(HasLog: false, await viewFile, await hasObjects) { LogStart = log.Start } : null;
+    }
+
+    // Beside a pin, a file that needs a commit to count is taken for one of the dropped table.
+    private static async Task<bool> HasMoreThanLeftoversAsync(IObjectStore store, string name, CancellationToken ct)
+    {
+        var (hasPins, hasTableFiles) = (false, false);
+        await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{name}/", ct))
+        {
+            if (CopyLink.IsPin(file.Path)) hasPins = true;
+            else if (DatasetFolders.IsTableFile(file.Path)) hasTableFiles = true;
+            else if (!DeltaPath.IsInLogFolder(file.Path)) return true;
+        }
+
+        return hasTableFiles && !hasPins;
     }
 }

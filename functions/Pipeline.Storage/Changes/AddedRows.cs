@@ -38,6 +38,14 @@ internal static class AddedRows
         return Like(file with { Tags = file.Tags!.Where(tag => tag.Key != RewriteOf).ToDictionary() }, source);
     }
 
+    /// <summary>A commit whose marks name the new paths of the files that it removes.</summary>
+    public static IEnumerable<DeltaAction> WithMovedSources(List<DeltaAction> commit, Func<string, string> newPathOf)
+    {
+        var moved = commit.Select(action => action.Remove?.Path).OfType<string>().Distinct().ToDictionary(IdOf, newPathOf);
+        return commit.Select(action => action.Add is { } file && moved.TryGetValue(SourceOf(file) ?? "", out var path)
+            ? action with { Add = Tagged(file, RewriteOf, IdOf(path)) } : action);
+    }
+
     /// <summary>
     /// The data files with those rows. A compaction adds none: the files that it has merged are read instead, while they are retained.
     /// </summary>

@@ -16,6 +16,9 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     /// <summary>Its last version is the one that the copy adds.</summary>
     public CopiedHistory History => new(ShortHash($"{table.Metadata.Id}/{table.Version}"), table.Version + 1);
 
+    /// <summary>The earliest version that it gets.</summary>
+    public long FirstVersion { get; init; }
+
     /// <summary>The path that the new log has for a file. Such a name counts only once a log has it.</summary>
     public string PathOf(string path)
     {
@@ -35,7 +38,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     /// <summary>The actions that give the history to a table which some actions create: its metadata, and tombstones.</summary>
     public List<DeltaAction> Attach(DeltaCommitInfo info, IReadOnlyList<DeltaAction> created) =>
     [
-        new() { MetaData = new LogLayout(History: History).RecordIn(created.Last(action => action.MetaData is not null).MetaData!) },
+        new() { MetaData = new LogLayout(History: History).RecordIn(WithHistory(created)) },
         .. table.Removed.Values.Select(file => Moved(new DeltaAction { Remove = file with { DataChange = false } })),
         .. RemovedIn(created).Select(file => TableCommitter.Removal(file, dataChange: false, info.Timestamp!.Value)),
     ];
@@ -46,7 +49,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     {
         // The files of deletion vectors are not copied.
         var first = table.Removed.Values.Any(file => file.DeletionVector is not null) ? table.Version
-            : await log.FirstVersionAsync(table, ct);
+            : Math.Max(FirstVersion, await log.FirstVersionAsync(table, ct));
         if (first > table.Version) throw Interrupted();
         await Concurrent.ForEachAsync(Enumerable.Range(0, (int)(table.Version - first + 1)), async index =>
         {
@@ -55,7 +58,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
             // Of the first version, a log may have only a checkpoint.
             if (index == 0 && (first > 0 || !isWhole)) await WriteCheckpointAsync(first, ct);
             else if (!isWhole) throw Interrupted();
-            if (commit is not null) await AddAsync(first + index, commit.Select(Moved).Where(action => action != new DeltaAction()), ct);
+            if (commit is not null) await AddAsync(first + index, Moved(commit), ct);
         }, ct);
 
         var known = table.Files.Keys.Select(key => PathOf(key.Path)).ToHashSet();
@@ -70,6 +73,17 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
 
     private Task AddAsync(long version, IEnumerable<DeltaAction> actions, CancellationToken ct) =>
         log.Writer.AddToHistoryAsync(name, History.Id, version, actions, ct);
+
+    // Incremental readers go on from the versions that they have read under the old id.
+    private DeltaMetadata WithHistory(IReadOnlyList<DeltaAction> created)
+    {
+        var metadata = created.Last(action => action.MetaData is not null).MetaData!;
+        List<FormerLog> logs = [.. TableLineage.Of(table.Metadata).FormerLogs ?? [], new(table.Metadata.Id, table.Version)];
+        return (TableLineage.Of(metadata) with { FormerLogs = logs }).RecordIn(metadata);
+    }
+
+    private IEnumerable<DeltaAction> Moved(List<DeltaAction> commit) =>
+        AddedRows.WithMovedSources(commit, PathOf).Select(Moved).Where(action => action != new DeltaAction());
 
     private IEnumerable<DeltaAdd> RemovedIn(IReadOnlyList<DeltaAction> created) => table.Files.Values
         .Select(file => file with { Path = PathOf(file.Path) }).ExceptBy(created.Select(action => action.Add?.Path), file => file.Path);

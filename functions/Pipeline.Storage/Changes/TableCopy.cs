@@ -22,7 +22,13 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     /// <summary>The name of the copy's commit in its history.</summary>
     public string Operation { get; init; } = "CLONE";
 
-    public LogCopy Log { get; } = new(datasets.Log, table, name, run);
+    /// <summary>The earliest version that the copy gets.</summary>
+    public long FirstVersion { get; init; }
+
+    /// <summary>A committed version whose files are pinned instead of copied, where that is possible; null to copy all.</summary>
+    public DeltaSnapshot? Deferred { get; init; }
+
+    public LogCopy Log => new(datasets.Log, table, name, run) { FirstVersion = FirstVersion };
 
     /// <summary>The action by which <see cref="IsOf"/> knows a run's copy of a version.</summary>
     public static DeltaAction MarkOf(string run, long version) => new() { Txn = new() { AppId = AppId + run, Version = version } };
@@ -37,10 +43,10 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     /// <summary>A file in a table's folder that a copy would not have; null if there is none.</summary>
     public static async Task<string?> FindForeignFileAsync(IObjectStore store, DeltaSnapshot table, CancellationToken ct)
     {
-        var logged = table.Files.Keys.Concat(table.Removed.Keys).Select(key => DeltaPath.ToObject(table.Dataset, key.Path)).ToHashSet();
-        return await store.ListAsync(Container, $"{table.Dataset}/", ct).Select(file => file.Path).FirstOrDefaultAsync(
+        var logged = table.LoggedObjects();
+        return (await CopyPins.Of(store).ListOwnAsync(table.Dataset, table, ct)).Select(file => file.Path).FirstOrDefault(
             path => !logged.Contains(path) && !DatasetFolders.IsHiddenFile(path)
-                && (!DatasetFolders.IsTableFile(path) || DatasetUploads.IsRenamed(path)), ct);
+                && (!DatasetFolders.IsTableFile(path) || DatasetUploads.IsRenamed(path)));
     }
 
     /// <summary>Those of the <see cref="Settings"/> that a dataset has.</summary>
@@ -71,10 +77,16 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         return IsOf(copy, run) ? copy : throw TableRename.Taken(name);
     }
 
-    /// <summary>Copies the files of the latest version, and returns the actions that make a new table of them.</summary>
-    public async Task<List<DeltaAction>> CopyLatestAsync(CancellationToken ct)
+    /// <summary>Copies the files of the latest version.</summary>
+    public async Task CopyLatestFilesAsync(CancellationToken ct)
     {
-        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(file, ct), ct);
+        var deferred = await DeferAsync(table.Files.Values, ct);
+        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(file, deferred, ct), ct);
+    }
+
+    /// <summary>Copies the identity counters, and returns the actions that make a new table of those files.</summary>
+    public async Task<List<DeltaAction>> PrepareLatestAsync(CancellationToken ct)
+    {
         await CopyCountersAsync(ct);
         await IndexAsync(ct);
         // To the incremental readers of a table that it replaces, all its rows are new.
@@ -93,9 +105,29 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         var live = table.Files.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal);
         var removed = table.Removed.Values.Where(file => !live.Contains(file.Path))
             .Select(file => new DeltaAdd { Path = file.Path, Size = file.Size ?? -1, Tags = file.Tags });
-        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(file, ct), ct);
-        await Concurrent.ForEachAsync(removed, file => CopyIfRetainedAsync(file, ct), ct);
+        var deferred = await DeferAsync(table.Files.Values.Concat(removed), ct);
+        await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(file, deferred, ct), ct);
+        await Concurrent.ForEachAsync(removed, file => CopyIfRetainedAsync(file, deferred, ct), ct);
     }
+
+    // Returns the files that it has pinned. A blob under a user's own name cannot stay: it would be read, or overwritten by the next.
+    private async Task<HashSet<string>> DeferAsync(IEnumerable<DeltaAdd> files, CancellationToken ct)
+    {
+        if (Deferred is null || TableDeletion.RemovesLogOf(Deferred) || !DeferredCopyStore.Defers(_store)) return [];
+        var pins = CopyPins.Of(_store);
+        // The table may have deferred copies itself. Their originals are pinned too, because the bytes may be at either path.
+        var further =
+            (await pins.ForAsync(table.Dataset, ct)).SelectMany(pin => pin.Pairs()).ToLookup(one => one.Copy, one => one.Original);
+        var stored = await _store.ListAsync(Container, $"{table.Dataset}/", ct).Select(file => file.Path).ToListAsync(ct);
+        var possible = Deferred.LoggedObjects();
+        possible.IntersectWith(stored.Where(DatasetFolders.IsTableFile).Concat(further.Select(copy => copy.Key)));
+        var pairs = files.Select(PathsOf).Where(file => possible.Contains(file.Original)).ToList();
+        await pins.AddAsync(name, pairs.SelectMany(file => further[file.Original].Select(path => (file.Copy, path)).Append(file)), ct);
+        return possible;
+    }
+
+    private (string Copy, string Original) PathsOf(DeltaAdd file) =>
+        (DeltaPath.ToObject(name, Log.PathOf(file.Path)), DeltaPath.ToObject(table.Dataset, file.Path));
 
     private Task IndexAsync(CancellationToken ct) => ViewIndex.IsView(table.Metadata)
         ? new ViewIndex(_store).AddViewAsync(name, ct) : new ViewIndex(_store).AddTableAsync(name, ct);
@@ -107,11 +139,11 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
             await ObjectCopies.StreamAsync(_store, Container, counter.Path, name + counter.Path[table.Dataset.Length..], ct);
     }
 
-    private async Task CopyIfRetainedAsync(DeltaAdd file, CancellationToken ct)
+    private async Task CopyIfRetainedAsync(DeltaAdd file, HashSet<string> deferred, CancellationToken ct)
     {
         try
         {
-            await CopyAsync(file, ct);
+            await CopyAsync(file, deferred, ct);
         }
         catch (ObjectNotFoundException)
         {
@@ -119,12 +151,12 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         }
     }
 
-    private async Task CopyAsync(DeltaAdd file, CancellationToken ct)
+    private async Task CopyAsync(DeltaAdd file, HashSet<string> deferred, CancellationToken ct)
     {
-        var source = DeltaPath.ToObject(table.Dataset, file.Path);
-        var target = DeltaPath.ToObject(name, Log.PathOf(file.Path));
+        var (target, source) = PathsOf(file);
         // A copy that is still pending on the server has no bytes.
-        if ((await _store.FindAsync(Container, target, ct))?.Length != file.Size) await _store.CopyAsync(Container, source, target, ct);
+        if (!deferred.Contains(source) && (await CopyPins.Of(_store).Store.FindAsync(Container, target, ct))?.Length != file.Size)
+            await _store.CopyAsync(Container, source, target, ct);
         if (FileOrigin.WriterOf(file) is null) return;
         await _store.CopyAsync(Container, FileOrigin.ListOf(table.Dataset, source), FileOrigin.ListOf(name, target), ct);
     }

@@ -11,6 +11,9 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
         // An owner who may not read the latest version may still replace it. None of its rows is read.
         AccessContext.Current?.Allow(DataUse.Dataset(version.Name));
         List<DataSource> sources = [.. TableLineage.Of(wanted.Metadata).Sources.Where(source => source.EndedAt is null)];
+        var predecessors = TableLineage.Of((await tables.FindLogAsync(version.Name, ct))?.Metadata).Predecessors ?? [];
+        sources.AddRange(predecessors.Where(table => table.EndedAt > TableLineage.Of(wanted.Metadata).Revision)
+            .Select(table => new DataSource(DataUse.Dataset(table.Name), table.Id)));
         return await tables.CommitAsync(version.Name, async latest => latest is null
             ? throw new DatasetNotFoundException($"There is no dataset '{version.Name}'.")
             : await ChangeAsync(

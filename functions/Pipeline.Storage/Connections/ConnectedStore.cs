@@ -5,7 +5,8 @@ namespace Pipeline.Storage;
 /// <c>sales/orders/part-0.parquet</c> of the connection <c>lake</c>. So a table in any folder is one path segment, like a dataset, and
 /// logs, footers, tasks and policies need not know where it is. The connection's store rejects paths that would lead out of it.
 /// </summary>
-internal sealed class ConnectedStore(IObjectStore inner, StorageConnections connections) : IObjectStore, IObjectStoreLayer, ICopyingStore
+internal sealed class ConnectedStore(IObjectStore inner, StorageConnections connections)
+    : IObjectStore, IObjectStoreLayer, ICopyingStore, IConditionalDeletes
 {
     /// <inheritdoc/>
     public IObjectStore Inner => inner;
@@ -62,6 +63,9 @@ internal sealed class ConnectedStore(IObjectStore inner, StorageConnections conn
     public string? LocalPath(string container, string path) => IsOfDatabase(container, path) ? null
         : Resolve(container, path) is { } at ? at.Store.LocalPath(at.Container, at.Path)
         : inner.LocalPath(container, path);
+
+    Task<bool> IConditionalDeletes.DeleteIfMatchAsync(string container, string path, string etag, CancellationToken ct) =>
+        NameOf(container, path) is { } name ? throw ReadOnly(name) : inner.DeleteIfMatchAsync(container, path, etag, ct);
 
     async Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
         NameOf(container, source) is null && NameOf(container, target) is null

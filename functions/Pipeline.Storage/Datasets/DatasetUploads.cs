@@ -27,6 +27,10 @@ internal static partial class DatasetUploads
     /// <summary>The name of a converted copy of a file.</summary>
     public static string RewrittenName(string path, string hash) => WithSuffix(ShownName(path), $"rewrite~{hash}");
 
+    /// <summary>Whether a file has such a name.</summary>
+    public static bool IsRewritten(string? path) => path?.Contains(".rewrite~", StringComparison.Ordinal) == true
+        && DatasetFolders.IsTableFile(path);
+
     /// <summary>The id of the upload that a file belongs to; null if it has none.</summary>
     public static string? UploadOf(string path) => Renamed().Match(path).Groups["id"] is { Success: true } id ? id.Value : null;
 
@@ -66,7 +70,7 @@ internal static partial class DatasetUploads
     public static async Task<IReadOnlyList<ObjectInfo>> FindAsync(IObjectStore store, string dataset, DeltaSnapshot? table, CancellationToken ct)
     {
         // What other programs leave in the folders of their tables is nobody's upload.
-        var files = await store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct).ToListAsync(ct);
+        var files = await CopyPins.Of(store).ListOwnAsync(dataset, table, ct);
         var isOurs = table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) ?? files.Exists(f => DatasetPseudonyms.IsSetting(f.Path));
         return NotInLog(dataset, table, files, isOurs);
     }

@@ -197,10 +197,17 @@ public sealed class DatasetWriter(
     }
 
     // Any file may be the first of its dataset.
-    private Task<ObjectInfo> StoreAsync(
-        string path, Stream content, WriteCondition condition, CancellationToken ct, RelationCatalog? relations = null) =>
-        (relations ?? catalog.Relations).Names.CreateAsync(
-            path.Split('/')[0], () => store.WriteAsync(DatasetFolders.Container, path, content, condition, ct), ct);
+    private async Task<ObjectInfo> StoreAsync(
+        string path, Stream content, WriteCondition condition, CancellationToken ct, RelationCatalog? relations = null)
+    {
+        var dataset = path.Split('/')[0];
+        relations ??= catalog.Relations.ForStatement();
+        // A dropped table may have a file of that name, if a client uses an upload's id again.
+        if (DatasetFolders.IsTableFile(path) && (await relations.ProbeAsync(dataset, ct)).MayFollowAnotherTable)
+            await listing.Log.Copies.UnpinAsync(dataset, new HashSet<string> { path }, ct);
+        return await relations.Names.CreateAsync(
+            dataset, () => store.WriteAsync(DatasetFolders.Container, path, content, condition, ct), ct);
+    }
 
     private async Task<ObjectInfo> WriteRawAsync(string target, FileStream file, string? overwrites, CancellationToken ct)
     {

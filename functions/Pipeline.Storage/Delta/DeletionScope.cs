@@ -6,6 +6,9 @@ internal enum DeletionScope
     /// <summary>All that is in the folder.</summary>
     Folder,
 
+    /// <summary>All but the files that were copied into the folder while its table was being renamed.</summary>
+    Renamed,
+
     /// <summary>All but the plain view that has taken the table's name.</summary>
     Table,
 

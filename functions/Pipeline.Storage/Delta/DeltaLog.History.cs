@@ -16,16 +16,14 @@ internal sealed partial class DeltaLog
         var first = await FirstVersionAsync(latest, log, ct);
         var number = wanted.Number ?? await VersionAtAsync(latest, first, wanted.AsOf!.Value, ct);
         if (number == latest.Version) return latest;
-        var reason = number > latest.Version ? $"version {number} does not exist yet"
-            : wanted.AsOf is { } at && number < first ? $"no version as of {at:u} is retained"
-            : $"version {number} is no longer retained";
-        if (number >= first && number < latest.Version && !log.Any(f => f.File.Version == number))
+        if (number > latest.Version) throw Unavailable($"version {number} does not exist yet");
+        if (number < first && wanted.AsOf is { } at) throw Unavailable($"no version as of {at:u} is retained");
+        if (number >= first && !log.Any(f => f.File.Version == number))
             throw new DeltaException(latest.Dataset, $"version {number} is missing from its log", "Restore its commit from a backup.");
-        return number >= first && number < latest.Version
-            && await LoadAsync(latest.Dataset, () => LoadVersionAsync(latest, number, ct)) is { } found
-            && found.Version == number
-            ? found
-            : throw new DeltaException(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
+        var found = number < first ? null : await LoadAsync(latest.Dataset, () => LoadVersionAsync(latest, number, ct));
+        return found?.Version == number ? found : throw Unavailable($"version {number} is no longer retained");
+
+        DeltaException Unavailable(string reason) => new(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
     }
 
     /// <summary>The earliest version that can be read.</summary>

@@ -35,6 +35,8 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
 
     public TableLocks Locks => new(store, this, Transactions);
 
+    public DeferredCopies Copies => new(store, this);
+
     public NameReservations Reservations => new(store, this, Transactions);
 
     public StagedLog Staged => LazyInitializer.EnsureInitialized(ref field, () => new StagedLog(store, this, Transactions));

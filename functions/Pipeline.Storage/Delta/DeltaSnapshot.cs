@@ -78,6 +78,12 @@ internal sealed class DeltaSnapshot
 
     /// <summary>How far each application has written.</summary>
     public IReadOnlyDictionary<string, DeltaTransaction> Transactions { get; }
+
+    /// <summary>The objects of <see cref="Files"/>.</summary>
+    public HashSet<string> CurrentObjects() => [.. Files.Keys.Select(key => DeltaPath.ToObject(Dataset, key.Path))];
+
+    /// <summary>Those, and the objects of <see cref="Removed"/>.</summary>
+    public HashSet<string> LoggedObjects() => [.. Files.Keys.Concat(Removed.Keys).Select(key => DeltaPath.ToObject(Dataset, key.Path))];
 }
 
 /// <summary>What the actions of a log add up to.</summary>

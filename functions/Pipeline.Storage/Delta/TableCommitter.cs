@@ -195,12 +195,7 @@ public sealed class TableCommitter(
             catch (DeltaException) when (!TransactionScope.IsStaging)
             {
                 // Nobody can read it, so that nobody is disturbed.
-                await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
-                {
-                    if (DeltaPath.IsInLogFolder(file.Path)) await listing.Log.Writer.DeleteAsync(file.Path, ct);
-                    else await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
-                }
-
+                await TableDeletion.DeleteUnusedAsync(store, await CopyPins.Of(store).ListOwnAsync(dataset, null, ct), ct);
                 return true;
             }
 
@@ -368,8 +363,15 @@ public sealed class TableCommitter(
         async Task<bool> HasFilesAsync()
         {
             var followsAnother = before is null ? await IsReusedAsync(relations, dataset, ct) : before.Layout.FirstEntry > 0;
-            return !followsAnother || TransactionScope.IsStaging || change.Added is not [var first, ..]
-                || await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(dataset, first.Path), ct) is not null;
+            if (!followsAnother || TransactionScope.IsStaging || change.Added is not [var first, ..]) return true;
+            var path = DeltaPath.ToObject(dataset, first.Path);
+            var file = store.FindAsync(DatasetFolders.Container, path, ct);
+            var pins = store.ListAsync(DatasetFolders.Container, $"{dataset}/{CopyLink.Folder}/", ct).ToListAsync(ct).AsTask();
+            await Task.WhenAll(file, pins);
+            if (await file is not { LastModified: var writtenAt }) return false;
+            var mayBeOfDropped =
+                (await pins).Exists(pin => pin.LastModified >= writtenAt) && before?.Removed.ContainsKey(first.Key) != true;
+            return !mayBeOfDropped || !(await CopyPins.Of(store).PinnedInAsync(dataset, ct)).Contains(path);
         }
     }
 
@@ -433,7 +435,7 @@ public sealed class TableCommitter(
         foreach (var (file, dataChange) in removed.DistinctBy(remove => remove.File.Key)) yield return Removal(file, dataChange, now);
         foreach (var file in change.Added)
             yield return new DeltaAction { Add = file with { DataChange = change.DataChange, Footer = null } };
-        foreach (var file in change.Rewritten.SelectMany(pair => pair.New))
+        foreach (var file in change.Rewritten.SelectMany(pair => pair.New.Select(copy => AddedRows.AsRewrite(copy, pair.Old))))
             yield return new DeltaAction { Add = file with { DataChange = false, Footer = null } };
     }
 }

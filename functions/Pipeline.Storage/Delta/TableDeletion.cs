@@ -65,6 +65,11 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         return table.IsDeleted ? settings.ContainsKey(RemovesLog) : !settings.ContainsKey(TableRules.OfPipeline);
     }
 
+    /// <summary>Deletes the files of datasets that nobody reads or writes, so that they need neither a mark nor an order.</summary>
+    public static Task DeleteUnusedAsync(IObjectStore store, IEnumerable<ObjectInfo> files, CancellationToken ct) =>
+        Concurrent.ForEachAsync(files, file => DeltaPath.IsInLogFolder(file.Path)
+            ? new DeltaLogWriter(store).DeleteAsync(file.Path, ct) : store.DeleteAsync(file.Container, file.Path, ct), ct);
+
     /// <summary>Makes sure that whoever deletes a dataset, or has reserved its name, is dead.</summary>
     /// <exception cref="StorageException">It may still be at it.</exception>
     public async Task EnsureIsOverAsync(DeltaSnapshot marked, CancellationToken ct)
@@ -129,8 +134,9 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
             try
             {
                 var last = await relations.FindLastVersionAsync(name, ct);
-                if (last is null) await RemoveVacantLogAsync(name, listing.Upkeep.EntryRetention, ct);
-                else if (IsLastMark(last.Metadata) && IsSilent(last)) await FinishAsync(last, ct);
+                var hasPins = await _log.Copies.ExpireAsync(name, time.GetUtcNow() - listing.Upkeep.EntryRetention, ct);
+                if (last is null && !hasPins) await RemoveVacantLogAsync(name, listing.Upkeep.EntryRetention, ct);
+                else if (last is not null && IsLastMark(last.Metadata) && IsSilent(last)) await FinishAsync(last, ct);
             }
             catch (StorageException e) when (e is DeltaException or DataPolicyException)
             {
@@ -148,18 +154,29 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     {
         var (dataset, scope) = (marked.Dataset, ScopeOf(marked));
         if (scope == DeletionScope.Entries) return marked;
-        if (scope == DeletionScope.Folder && !RemovesLogOf(marked)) await new ViewIndex(store).RemoveViewAsync(dataset, ct);
-        var known = marked.Files.Keys.Concat(marked.Removed.Keys).Select(key => DeltaPath.ToObject(dataset, key.Path)).ToHashSet();
-        var all = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct)
-            .Where(file => !DeltaPath.IsInLogFolder(file.Path)).ToListAsync(ct);
+        if (scope is DeletionScope.Folder or DeletionScope.Renamed && !RemovesLogOf(marked))
+            await new ViewIndex(store).RemoveViewAsync(dataset, ct);
+        var known = marked.LoggedObjects();
+        var pins = CopyPins.Of(store);
+        var (listed, links) = (pins.ListOwnAsync(dataset, null, ct), pins.LinksOfAsync(dataset, ct));
+        await Task.WhenAll(listed, links);
+        var all = (await listed).FindAll(file => !DeltaPath.IsInLogFolder(file.Path));
         var orphans = all.Where(listing.Upkeep.IsAbandoned).Select(file => file.Path).ToList();
         var fresh = all.Select(file => file.Path).Where(DatasetFolders.IsTableFile).Except(known).Except(orphans);
         var gone = all.Select(file => file.Path).Except(WithOrigins(fresh));
+        if (scope == DeletionScope.Renamed)
+            gone = gone.Where(path => known.Contains(path) || DatasetFolders.IsHiddenFile(path) || DatasetFolders.IsTableFile(path));
         if (scope == DeletionScope.Table) gone = gone.Except([ViewFiles.PathOf(dataset)]);
         if (scope == DeletionScope.Log) gone = gone.Intersect(WithOrigins(known));
         if (scope == DeletionScope.Copy)
             gone = gone.Intersect(WithOrigins(known).Concat(TableCopy.Settings.Select(setting => $"{dataset}/{setting}")));
-        return await ForEachAsync(marked, gone, path => store.DeleteAsync(DatasetFolders.Container, path, ct), ct);
+        var files = all.IntersectBy(gone.Concat(InheritedPolicy.UnusedAmong(all.ExceptBy(gone, file => file.Path))), file => file.Path);
+        if (await ForEachAsync(marked, await links, link => _log.Copies.ReleaseAsync(link, ct), ct) is not { } held) return null;
+        return await ForEachAsync(held, files, DeleteAsync, ct);
+
+        // The next dataset may have its settings, or a copied blob, under the same path.
+        Task DeleteAsync(ObjectInfo file) => DatasetFolders.IsTableFile(file.Path)
+            ? store.DeleteAsync(file.Container, file.Path, ct) : store.DeleteIfMatchAsync(file.Container, file.Path, file.ETag, ct);
 
         IEnumerable<string> WithOrigins(IEnumerable<string> paths) => paths.Concat(paths.Select(path => FileOrigin.ListOf(dataset, path)));
     }
@@ -223,18 +240,18 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         return again;
     }
 
-    private async Task<DeltaSnapshot?> ForEachAsync(
-        DeltaSnapshot marked, IEnumerable<string> paths, Func<string, Task> delete, CancellationToken ct, int parallelism = ParallelDeletes)
+    private async Task<DeltaSnapshot?> ForEachAsync<T>(
+        DeltaSnapshot marked, IEnumerable<T> objects, Func<T, Task> delete, CancellationToken ct, int parallelism = ParallelDeletes)
     {
-        foreach (var some in paths.Chunk(DeletesAtOnce))
+        foreach (var some in objects.Chunk(DeletesAtOnce))
         {
             if (await HoldAsync(marked, ct) is not { } held) return null;
             marked = held;
             var options = new ParallelOptions { MaxDegreeOfParallelism = parallelism, CancellationToken = ct };
-            await Parallel.ForEachAsync(some, options, async (path, _) =>
+            await Parallel.ForEachAsync(some, options, async (one, _) =>
             {
                 if (IsSilent(held)) throw new StorageException($"Timed out deleting dataset '{marked.Dataset}'. Delete it again to remove the rest.") { MayHeal = true };
-                await delete(path);
+                await delete(one);
             });
         }
 

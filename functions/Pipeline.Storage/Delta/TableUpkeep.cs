@@ -51,6 +51,8 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         var before = (time.GetUtcNow() - (grace > RetentionOf(table) ? grace : RetentionOf(table))).ToUnixTimeMilliseconds();
         var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
         var expired = table.Removed.Values.Where(r => (r.DeletionTimestamp ?? 0) < before && !live.Contains(r.Path)).ToList();
+        var pinned = expired.Count > 0 ? await CopyPins.Of(store).PinnedInAsync(table.Dataset, ct) : [];
+        expired.RemoveAll(file => pinned.Contains(DeltaPath.ToObject(table.Dataset, file.Path)));
         foreach (var file in expired.ToList())
         {
             var path = DeltaPath.ToObject(table.Dataset, file.Path);
@@ -81,9 +83,9 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     /// <returns>How many files were removed.</returns>
     public async Task<int> RemoveOrphansAsync(DeltaSnapshot table, CancellationToken ct)
     {
-        var known = table.Files.Keys.Concat(table.Removed.Keys).Select(k => DeltaPath.ToObject(table.Dataset, k.Path)).ToHashSet(StringComparer.Ordinal);
+        var known = table.LoggedObjects();
         var removed = 0;
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{table.Dataset}/", ct))
+        foreach (var file in await CopyPins.Of(store).ListOwnAsync(table.Dataset, table, ct))
         {
             if (known.Contains(file.Path) || !IsAbandoned(file)) continue;
             await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
@@ -124,12 +126,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     {
         var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
         var gone = table.Removed.Keys.Select(k => k.Path).Where(p => !live.Contains(p)).ToHashSet(StringComparer.Ordinal);
-        foreach (var path in gone.Select(p => DeltaPath.ToObject(table.Dataset, p)))
-        {
-            await store.DeleteAsync(DatasetFolders.Container, path, ct);
-            await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, path), ct);
-        }
-
+        await log.Copies.EraseAsync(table.Dataset, gone, ct);
         await EraseHistoryAsync(table, gone, ct);
     }
 

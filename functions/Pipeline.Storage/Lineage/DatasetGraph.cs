@@ -28,6 +28,10 @@ internal sealed class DatasetGraph
     public IEnumerable<DataSource> SourcesOf(string name) => Nearest(LineageOf(name).Sources)
         .Concat((_byName[name].View?.Tables.Values ?? []).Select(source => new DataSource(DataUse.Dataset(source))));
 
+    /// <summary>The tables that have left earlier versions under its name.</summary>
+    public IEnumerable<string> PredecessorsOf(string name) => (LineageOf(name).Predecessors ?? [])
+        .SelectMany(table => _byFormerName[DataUse.Dataset(table.Name)].Append(DataUse.Dataset(table.Name)).Intersect(_byId[table.Id]));
+
     /// <summary>The direct ones among some sources, and those that stand in for a deleted table.</summary>
     public IEnumerable<DataSource> Nearest(IEnumerable<DataSource> sources) =>
         sources.Where(source => source.Via is null || !_byId.Contains(source.Via));

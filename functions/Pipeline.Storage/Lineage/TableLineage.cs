@@ -26,6 +26,15 @@ internal sealed record TableLineage
     /// <summary>The names that it had; null for none.</summary>
     public IReadOnlyList<string>? FormerNames { get; init; }
 
+    /// <summary>The logs that it had under those names, oldest first; null for none.</summary>
+    public IReadOnlyList<FormerLog>? FormerLogs { get; init; }
+
+    /// <summary>If it has taken over the log of another table, that table's last version, apart from locks; otherwise null.</summary>
+    public long? FollowsVersion { get; init; }
+
+    /// <summary>The tables that had this log before, and have other names now; null for none.</summary>
+    public IReadOnlyList<Predecessor>? Predecessors { get; init; }
+
     /// <summary>Whether it has sources that are no longer listed.</summary>
     public bool IsIncomplete { get; init; }
 
@@ -59,6 +68,7 @@ internal sealed record TableLineage
     {
         OriginalId = IdOf(table.Metadata),
         FormerNames = [.. (Of(table.Metadata).FormerNames ?? []).Union([table.Dataset])],
+        FormerLogs = [.. (Of(table.Metadata).FormerLogs ?? []).Select(log => new FormerLog(log.Id)), new(table.Metadata.Id)],
     };
 
     /// <summary>The lineage after a commit of rows from some sources.</summary>
@@ -87,4 +97,22 @@ internal sealed record TableLineage
         this with { Sources = [.. Sources.Select(source => source with { EndedAt = null, Revision = null })], Revision = 0 };
 
     public string ToJson() => JsonSerializer.Serialize(this, s_json);
+
+    public DeltaMetadata RecordIn(DeltaMetadata table) =>
+        table with { Configuration = new Dictionary<string, string?>(table.Configuration) { [Setting] = ToJson() } };
 }
+
+/// <summary>The log that a table had before a rename or an UNDROP.</summary>
+/// <param name="Id">Its Delta id.</param>
+/// <param name="LastVersion">Up to this version, the new log has the same commits; null if it has none of them.</param>
+internal sealed record FormerLog(string Id, long? LastVersion = null);
+
+/// <summary>A table that was swapped out of a name. Its grants and its policy still apply to the versions that it has left there.</summary>
+/// <param name="Name">Its new name.</param>
+/// <param name="Id">Its <see cref="TableLineage.IdOf">id</see> there.</param>
+/// <param name="EndedAt">The first <see cref="TableLineage.Revision"/> that is not its own.</param>
+/// <param name="Move">The swap.</param>
+internal sealed record Predecessor(string Name, string Id, long EndedAt, TableMove Move);
+
+/// <summary>The name that a table has lost in a swap, and when.</summary>
+internal sealed record TableMove(string From, DateTimeOffset At);

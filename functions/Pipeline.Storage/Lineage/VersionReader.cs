@@ -48,11 +48,12 @@ internal sealed class VersionReader(DatasetCatalog datasets)
         var next = await log.ReadCommitAsync(past, past.Version + 1, ct);
         var at = next?.Max(action => action.CommitInfo?.Timestamp) ?? past.CommittedAt.ToUnixTimeMilliseconds();
         var lost = past.Columns.ExceptBy(latest.Columns.Select(one => one.Name), one => one.Name, StringComparer.OrdinalIgnoreCase);
-        return new Succession(DateTimeOffset.FromUnixTimeMilliseconds(at), lost.Any());
+        var isOfAnotherTable = TableLineage.Of(past.Metadata).FollowsVersion != TableLineage.Of(latest.Metadata).FollowsVersion;
+        return new Succession(DateTimeOffset.FromUnixTimeMilliseconds(at), lost.Any() || isOfAnotherTable);
     }
 }
 
 /// <summary>The end of a version as the latest.</summary>
 /// <param name="At">When the next one was committed.</param>
-/// <param name="HasDroppedColumns">Whether it has columns that the table lacks now.</param>
+/// <param name="HasDroppedColumns">Whether it has columns that the table lacks now. All those of a predecessor count so.</param>
 internal sealed record Succession(DateTimeOffset At, bool HasDroppedColumns);

@@ -25,7 +25,7 @@ public sealed record DataFlow(string By, string? JobId, DataUse? Use)
     {
         if (Current?.JobId == jobId) return;
         s_current.Value = new DataFlow(OfJob(jobId), jobId, null);
-        TransactionScope.EnterJob(jobId);
+        if (TransactionScope.Current?.Job != jobId) TransactionScope.Leave();
     }
 
     /// <summary>Works for nobody, to the end of the asynchronous method that calls this.</summary>

@@ -8,14 +8,12 @@ internal static class TemporaryTables
     /// <summary>How long they outlive the last write to any of their session.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(7);
 
-    /// <summary>Deletes those that are over. Nobody uses them, so their files need no order.</summary>
+    /// <summary>Deletes those that are over.</summary>
     public static async Task ExpireAsync(IObjectStore store, DateTimeOffset now, CancellationToken ct)
     {
         var sessions = store.ListAsync(DatasetFolders.Container, SchemaNames.Temporary, ct)
             .Where(file => SchemaNames.IsTemporary(file.Path)).GroupBy(file => SchemaNames.PrefixOf(file.Path));
         await foreach (var files in sessions.Where(files => files.All(file => now - file.LastModified > Lifetime)))
-        {
-            foreach (var file in files) await store.DeleteAsync(file.Container, file.Path, ct);
-        }
+            await TableDeletion.DeleteUnusedAsync(store, files, ct);
     }
 }

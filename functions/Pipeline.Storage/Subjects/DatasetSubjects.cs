@@ -25,6 +25,17 @@ internal sealed class DatasetSubjects(
     public async Task<IReadOnlyList<SubjectRest>> OthersAsync(DataSubject subject, CancellationToken cancellationToken) =>
         [.. (await new SchemaFiles(store).ListAsync(cancellationToken)).SelectMany(schema => SubjectDefinitions.Of(schema, subject))];
 
+    // A file whose copy is deferred counts for the table that has it, and not for the folder that it is in.
+    private async Task<List<ObjectInfo>> ListFilesAsync(string name, DeltaSnapshot? table, CancellationToken ct)
+    {
+        var pins = CopyPins.Of(store);
+        var deferred = (await pins.ForAsync(name, ct)).SelectMany(pin => pin.Pairs()).Select(file => file.Copy);
+        var own = await pins.ListOwnAsync(name, table, ct);
+        var others = await Concurrent.SelectAsync(
+            deferred.Except(own.Select(file => file.Path)).ToList(), path => store.FindAsync(DatasetFolders.Container, path, ct), ct);
+        return [.. own, .. others.OfType<ObjectInfo>()];
+    }
+
     // Searches the whole folder, whichever version a file belongs to.
     private async Task<IEnumerable<SubjectRest>> MentionsAsync(string name, DataSubject subject, CancellationToken ct)
     {
@@ -33,7 +44,7 @@ internal sealed class DatasetSubjects(
             .Select(path => DeltaPath.ToObject(name, path)).ToHashSet(StringComparer.Ordinal);
         var (columns, rests) = (new ConcurrentBag<string>(), new ConcurrentBag<SubjectRest>());
         var inHistory = false;
-        var files = store.ListAsync(DatasetFolders.Container, $"{name}/", ct)
+        var files = (await ListFilesAsync(name, table, ct))
             .Where(file => !DatasetFolders.IsPart(file.Path) && file.Path != ViewFiles.PathOf(name));
         await Parallel.ForEachAsync(files, new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct },
             SearchAsync);

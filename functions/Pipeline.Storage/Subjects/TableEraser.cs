@@ -195,13 +195,7 @@ public sealed class TableEraser
         if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
         if (await SearchHistoryAsync(table, subject, ct) is not { } found) return [];
         if (found is { Holders: [], Missing: [], IsInLog: false }) return [];
-        foreach (var file in found.Holders)
-        {
-            var path = DeltaPath.ToObject(dataset, file);
-            await _store.DeleteAsync(DatasetFolders.Container, path, ct);
-            await _store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(dataset, path), ct);
-        }
-
+        await _listing.Log.Copies.EraseAsync(dataset, found.Holders, ct);
         if (!TableRules.IsMaintained(table))
             return [new SubjectRest($"the log of dataset '{dataset}', whose statistics may contain the value",
                 "until the program that created the table cleans up its log")];

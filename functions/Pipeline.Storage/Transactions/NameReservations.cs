@@ -52,7 +52,7 @@ internal sealed class NameReservations(IObjectStore store, DeltaLog log, Transac
             .Select(file => TableCommitter.Removal(file, dataChange: true, info.Timestamp!.Value));
         var published = await log.TryWriteAsync(name, reservation, info, [.. commit.At(info.Timestamp!.Value), .. earlier], ct);
         if (published is null || commit.Drops) return;
-        if (commit.Table.View is not null) await store.DeleteAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
+        await new StagedViews(store, log).DeleteReplacedAsync(commit.Table, ct);
         await SuccessMarkers.WriteAsync(store, name, ct);
     }
 }

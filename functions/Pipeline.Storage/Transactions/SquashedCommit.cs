@@ -33,7 +33,7 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
         var metadata = all.FindLast(action => action.MetaData is not null);
         var protocol = all.FindLast(action => action.Protocol is not null);
         var drops = metadata?.MetaData!.Configuration.ContainsKey(TableRules.Deleted) == true;
-        var files = new NetFiles(convertsFiles: commits.Count > 1 && all.Exists(action => action.Add?.DataChange == false));
+        var files = new NetFiles(convertsFiles: commits.Count > 1 && Converts(all));
         foreach (var action in all)
         {
             if (action.Remove is { } removed) files.Remove(removed);
@@ -44,7 +44,7 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
         {
             files.RemoveAdded();
             var view = StagedViews.Of(metadata!.MetaData);
-            var marker = TableDeletion.WithScope(metadata.MetaData!, ScopeOf(table, view));
+            var marker = TableDeletion.WithScope(metadata.MetaData!, ScopeOf(table, view, metadata.MetaData!));
             return new SquashedCommit(table, "DELETE", [protocol!, new() { MetaData = marker }, .. files.Actions]) { View = view };
         }
 
@@ -56,37 +56,40 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
             table, operations[0], [.. new[] { protocol, metadata }.OfType<DeltaAction>(), .. positions, .. files.Actions]);
         if (table.IsReserved) return squashed;
         return lastDrop >= 0 ? squashed with { Operation = TableReplacement.Operation, Replaces = true }
-            : squashed with { Operation = OperationOf(operations, files.ConvertsFiles) };
+            : squashed with { Operation = OperationOf(operations, commits) };
     }
 
     /// <summary>The actions with tombstones from which the retention counts. Those that a renamed table brings keep their times.</summary>
     public List<DeltaAction> At(long now) => [.. Actions.Select(action => action.Remove is { } file && !Table.IsReserved
         ? new DeltaAction { Remove = file with { DeletionTimestamp = Math.Max(now, file.DeletionTimestamp ?? 0) } } : action)];
 
-    private static DeletionScope ScopeOf(StagedTable table, ViewDefinition? view) => (table, view) switch
+    private static bool Converts(List<DeltaAction> actions) => actions.Exists(action => action.Add?.DataChange == false);
+
+    private static DeletionScope ScopeOf(StagedTable table, ViewDefinition? view, DeltaMetadata mark) => (table, view) switch
     {
         ({ IsReserved: false }, not null) => DeletionScope.Table,
+        ({ IsReserved: false }, _) when mark.Configuration[TableRules.Deleted] == nameof(DeletionScope.Renamed) => DeletionScope.Renamed,
         ({ IsReserved: false } or { View: not null }, null) => DeletionScope.Folder,
         _ => DeletionScope.Log,
     };
 
-    private static string OperationOf(List<string> operations, bool convertsFiles)
+    private static string OperationOf(List<string> operations, List<List<DeltaAction>> commits)
     {
         // Concurrent writers and incremental readers look for that name.
         if (operations.Find(ColumnRemoval.IsOperation) is { } removal) return removal;
-        if (convertsFiles) return "MERGE";
-        if (operations is [var only]) return only;
-        return operations.TrueForAll(operation => operation is "WRITE" or "DELETE") ? "WRITE" : "MERGE";
+        if (operations is [var only] && (commits.Count == 1 || !commits.Exists(Converts))) return only;
+        return commits.Where(ChangesRows).All(commit => commit[0].CommitInfo!.Operation is "WRITE" or "DELETE") ? "WRITE" : "MERGE";
+
+        static bool ChangesRows(List<DeltaAction> commit) =>
+            commit.Exists(one => one is { Add.DataChange: true } or { Remove.DataChange: true });
     }
 
-    // Once a commit has converted files, it is no longer known which of the remaining files have only old rows.
+    // Once a commit has converted files, only their marks tell which of the remaining files have no new rows.
     private sealed class NetFiles(bool convertsFiles)
     {
         private readonly OrderedDictionary<(string Path, string? Deletes), DeltaAdd> _added = [];
         private readonly OrderedDictionary<(string Path, string? Deletes), DeltaRemove> _removed = [];
         private readonly Dictionary<string, DeltaAdd> _everAdded = [];
-
-        public bool ConvertsFiles => convertsFiles;
 
         public IEnumerable<DeltaAction> Actions => _removed.Values.Select(file => new DeltaAction { Remove = file })
             .Concat(_added.Values.Select(file => new DeltaAction { Add = file }));

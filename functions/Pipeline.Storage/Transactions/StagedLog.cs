@@ -50,7 +50,8 @@ internal sealed class StagedLog(IObjectStore store, DeltaLog log, TransactionSto
         if (last is null || !IsVacant(last)) return null;
         if (EffectOf(last, actions) == StagedEffect.CreatesTable)
         {
-            if (record.Find(name) is { IsReserved: false } old) actions = TableReplacement.Continue(await ReadBaseAsync(old, ct), actions);
+            if (record.Find(name) is { IsReserved: false } old)
+                actions = TableReplacement.Continue(await ReadBaseAsync(old, ct), actions, origin);
             actions = [actions[0], .. last.Files.Values.Select(file => TableCommitter.Removal(file, true, now: 0)), .. actions.Skip(1)];
         }
 

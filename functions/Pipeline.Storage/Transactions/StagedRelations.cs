@@ -2,7 +2,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>Stages views, drops and renames, and does what they need before a COMMIT decides. A statement may run twice.</summary>
+/// <summary>Stages views, drops and renames. A statement may run twice.</summary>
 internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing listing, TimeProvider time)
 {
     private readonly DeltaLog _log = catalog.Log;
@@ -24,20 +24,20 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
     }
 
     /// <summary>Drops a table or a view.</summary>
-    public async Task DropAsync(string name, CancellationToken ct)
+    public async Task DropAsync(string name, CancellationToken ct, DeletionScope scope = DeletionScope.Folder)
     {
         // Only now does the table have the sources that the transaction has given it.
         await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(name), ct);
         while (await _log.FindAsync(name, ct) is { } table)
         {
-            var actions = TableDeletion.ActionsAfter(table, DeletionScope.Folder);
+            var actions = TableDeletion.ActionsAfter(table, scope);
             if (await _log.TryCommitAsync(name, table, "DELETE", actions, ct) is not null) return;
         }
 
         await StageAsync(name, "DELETE", TableDeletion.Actions(DeletionScope.Folder), null, ct);
     }
 
-    /// <summary>Renames a table or a view. A table's current files are copied now, and its history by the COMMIT.</summary>
+    /// <summary>Renames a table or a view. The COMMIT copies a table's history, and what is deferred here.</summary>
     public async Task RenameAsync(string name, string newName, CancellationToken ct, params DeltaAction[] marks)
     {
         if (await HasStagedAsync(name, ct)) return;
@@ -57,35 +57,19 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
                 ?? throw TransactionStore.Conflict(name);
         }
 
-        var actions = await new TableCopy(catalog, table, newName, record.Id).CopyLatestAsync(ct);
-        await StageAsync(newName, "CLONE", [.. actions, .. marks], record.OriginOf(name), ct);
-        await DropAsync(name, ct);
-    }
-
-    /// <summary>Lets histories and grants follow what is renamed, and retains what is dropped. Returns the latest record.</summary>
-    public async Task<TransactionRecord> PrepareAsync(
-        TransactionRecord record, List<SquashedCommit> commits, List<string> warnings, CancellationToken ct)
-    {
-        var renames = record.Tables.Select(table => (Table: table, record.DefinitionOf(table.Name)?.Origin))
-            .Where(rename => rename.Origin is not null && rename.Origin.Name != rename.Table.Name).ToList();
-        foreach (var old in commits.Where(commit => LosesRelation(record, commit)).Select(commit => commit.Table).ToList())
+        // A committed table that moves to a free name may be about to be swapped out and dropped. One with marks commits next.
+        record = await _log.Staged.RunningAsync(ct);
+        var mayDefer = marks is [] && DeferredCopyStore.Defers(catalog.Store)
+            && record.DefinitionOf(name) is null && record.Find(newName) is null or { IsReserved: true };
+        var copy = new TableCopy(catalog, table, newName, record.Id)
         {
-            var successor = renames.Find(rename => rename.Origin == new RenameOrigin(old.Name, IsCommitted: true)).Table;
-            if (successor is null || !(old.IsReserved || successor.IsReserved))
-                warnings.AddRange((await new RecycleBin(catalog, listing, time).RetainAsync(old.Name, ct)).Warnings);
-            else if (!old.IsReserved)
-                record = await MoveHistoryAsync(record, old, commits.Find(commit => commit.Table == successor)!, ct);
-        }
-
-        foreach (var (table, origin) in renames)
-        {
-            var wasTaken = !table.IsReserved || table.View is not null;
-            var keepsGrants = wasTaken && await catalog.Access.IsClosedAsync(DataUse.Dataset(table.Name), ct);
-            if (!keepsGrants) warnings.AddRange(await catalog.Access.BeforeRenameAsync(origin!.Name, table.Name, ct));
-            else if (origin!.IsCommitted) warnings.Add($"'{table.Name}' keeps its grants, which now apply to what was '{origin.Name}'.");
-        }
-
-        return record;
+            Deferred = mayDefer ? await _log.Staged.ReadBaseAsync(record.Find(name)!, ct) : null,
+        };
+        if (!mayDefer) await copy.CopyLatestFilesAsync(ct);
+        await StageAsync(newName, "CLONE", [.. await copy.PrepareLatestAsync(ct), .. marks], record.OriginOf(name), ct);
+        // Only the reservation keeps an earlier deletion of the name from releasing the pins.
+        if (mayDefer) await copy.CopyLatestFilesAsync(ct);
+        await DropAsync(name, ct, DeletionScope.Renamed);
     }
 
     /// <summary>Frees the names that were reserved for commits which will never be published.</summary>
@@ -97,26 +81,6 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
                 && await _deletion.MarkAsync(table.Name, head, scope, ct) is { } marked)
                 await _deletion.RemoveAsync(marked, ct);
         }, ct);
-
-    // A table that another replaces stays in the history of its name.
-    private static bool LosesRelation(TransactionRecord record, SquashedCommit commit) => commit.Table.IsReserved
-        ? commit.Table.View is not null && record.CommitsOf(commit.Table.Name).Exists(own => own.Effect == StagedEffect.Drops)
-        : commit.Drops;
-
-    private async Task<TransactionRecord> MoveHistoryAsync(
-        TransactionRecord record, StagedTable old, SquashedCommit successor, CancellationToken ct)
-    {
-        var table = await _log.Staged.ReadBaseAsync(old, ct);
-        var copy = new TableCopy(catalog, table, successor.Table.Name, record.Id);
-        var info = _log.InfoOf(table, successor.Operation, record.Id) with { UserName = record.Owner };
-        // It is staged before the files are copied, so that a rollback finds them.
-        var commit = new StagedCommit(successor.Table.Name, record.Id, TransactionScope.NewId());
-        List<DeltaAction> actions = [new() { CommitInfo = info }, .. copy.Log.Attach(info, successor.Actions)];
-        record = await _log.Transactions.TryAppendAsync(record, commit, actions, ct) ?? throw TransactionStore.Ended();
-        await copy.CopyFilesAsync(ct);
-        await copy.Log.WriteHistoryAsync(info, successor.Actions, ct);
-        return record;
-    }
 
     private async Task StageViewAsync(string name, ViewDefinition view, RenameOrigin? origin, CancellationToken ct)
     {

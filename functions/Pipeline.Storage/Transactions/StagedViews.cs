@@ -20,6 +20,10 @@ internal sealed class StagedViews(IObjectStore store, DeltaLog log)
     public async Task<string?> VersionOfAsync(string name, CancellationToken ct) =>
         (await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct))?.ETag;
 
+    /// <summary>Deletes the view that had a reserved name, if any.</summary>
+    public Task DeleteReplacedAsync(StagedTable table, CancellationToken ct) => table.View is { } etag
+        ? store.DeleteIfMatchAsync(DatasetFolders.Container, ViewFiles.PathOf(table.Name), etag, ct) : Task.CompletedTask;
+
     /// <summary>Writes or deletes the file of a view, if a commit does that. Returns false if the name's lock is gone.</summary>
     public async Task<bool> TryPublishAsync(SquashedCommit commit, DeltaSnapshot locked, CancellationToken ct)
     {
@@ -28,7 +32,7 @@ internal sealed class StagedViews(IObjectStore store, DeltaLog log)
         if (head?.Version != locked.Version || head.Metadata.Id != locked.Metadata.Id) return false;
         if (commit.View is not { } view)
         {
-            if (commit is { Drops: true, Table.View: not null }) await store.DeleteAsync(DatasetFolders.Container, path, ct);
+            if (commit.Drops) await DeleteReplacedAsync(commit.Table, ct);
             return true;
         }
 

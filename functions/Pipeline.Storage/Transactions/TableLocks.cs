@@ -108,8 +108,8 @@ internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionSt
         return true;
     }
 
-    // Who finds a lock may lack the right to write the table, and what it reads must not pass its policies on to that.
-    private static void RunAsApp()
+    /// <summary>Whoever completes another's work may lack the rights for it, and must not pass on the policies of its own.</summary>
+    public static void RunAsApp()
     {
         AccessContext.Leave();
         DataFlow.Leave();

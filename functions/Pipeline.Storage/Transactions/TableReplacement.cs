@@ -13,13 +13,19 @@ internal static class TableReplacement
         ["delta.enableChangeDataFeed", "delta.logRetentionDuration", "delta.deletedFileRetentionDuration", "delta.enableExpiredLogCleanup"];
 
     /// <summary>The actions that create a table, changed so that they continue the log of a committed one.</summary>
-    public static List<DeltaAction> Continue(DeltaSnapshot old, IReadOnlyList<DeltaAction> actions)
+    public static List<DeltaAction> Continue(DeltaSnapshot old, IReadOnlyList<DeltaAction> actions, RenameOrigin? origin)
     {
         var state = new DeltaState();
         foreach (var action in actions) state.Apply(action);
         var created = new DeltaSnapshot(old.Dataset, old.Version, old.CommittedAt, state);
         var own = TableLineage.Of(created.Metadata);
         var lineage = TableLineage.Of(old.Metadata).WithOnly(own.Sources.Select(source => source.InAnotherTable()), old.Version + 1);
+        if (origin != new RenameOrigin(old.Dataset, IsCommitted: true))
+        {
+            var revision = Math.Max(TableLineage.Of(old.Metadata).Revision + 1, old.Version + 1);
+            lineage = lineage with { Revision = revision, FollowsVersion = old.Version, FormerLogs = own.FormerLogs };
+        }
+
         var settings = new Dictionary<string, string?>(created.Metadata.Configuration)
         {
             [TableLineage.Setting] = (lineage with { IsIncomplete = lineage.IsIncomplete || own.IsIncomplete }).ToJson(),
@@ -36,5 +42,36 @@ internal static class TableReplacement
             new() { Protocol = TableConstraints.Of(created).Require(old.Protocol) },
             new() { MetaData = old.Layout.RecordIn(created.Metadata with { Id = old.Metadata.Id, Configuration = settings }) },
         ];
+    }
+
+    /// <summary>The metadata of a replacement, with where the table that had its name has gone.</summary>
+    public static DeltaMetadata WithPredecessor(SquashedCommit replacement, SquashedCommit moved, DateTimeOffset now)
+    {
+        var lineage = TableLineage.Of(replacement.Metadata);
+        var latest =
+            new Predecessor(moved.Table.Name, TableLineage.IdOf(moved.Metadata!), lineage.Revision, new(replacement.Table.Name, now));
+        // A tool uses one name for every rebuild. The entry is about all that have had it since the first.
+        var earlier = lineage.Predecessors?.FirstOrDefault(one => (one.Name, one.Id) == (latest.Name, latest.Id));
+        var others = (lineage.Predecessors ?? []).Where(one => one != earlier);
+        return (lineage with { Predecessors = [.. others, latest with { Move = earlier?.Move ?? latest.Move }] })
+            .RecordIn(replacement.Metadata!);
+    }
+
+    /// <summary>A table's first version, and the table without the files of those that had its log before.</summary>
+    public static async Task<(DeltaSnapshot Table, long FirstVersion)> OwnVersionsAsync(
+        DeltaLog log, DeltaSnapshot table, CancellationToken ct)
+    {
+        for (var version = (TableLineage.Of(table.Metadata).FollowsVersion ?? table.Version) + 1; version <= table.Version; version++)
+        {
+            var info = (await log.ReadCommitAsync(table, version, ct))?.FirstOrDefault()?.CommitInfo;
+            if (info?.Operation is "PREPARE" or "ROLLBACK") continue;
+            if (info?.Operation != Operation) break;
+            var state = new DeltaState(table);
+            foreach (var file in table.Removed.Values.Where(file => file.DeletionTimestamp <= info.Timestamp))
+                state.Removed.Remove(file.Key);
+            return (new DeltaSnapshot(table.Dataset, table.Version, table.CommittedAt, state), version);
+        }
+
+        return (table, 0);
     }
 }

@@ -63,13 +63,14 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         return checks;
     }
 
-    // Updates the commits of the tables that get a history.
+    // Updates the commits of the tables that get a history or a predecessor.
     private async Task<TransactionRecord> PrepareAsync(
         TransactionRecord record, List<ConflictCheck> checks, List<SquashedCommit> commits, List<string> warnings, CancellationToken ct)
     {
         try
         {
-            var prepared = await transactions.Relations.PrepareAsync(record, commits, warnings, ct);
+            var bin = new RecycleBin(catalog, listing, time);
+            var prepared = await new RelationMoves(catalog, bin, record, commits, warnings).PrepareAsync(ct);
             foreach (var name in prepared.Commits.Skip(record.Commits.Count).Select(commit => commit.Table))
             {
                 commits[commits.FindIndex(commit => commit.Table.Name == name)] =
@@ -137,7 +138,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
             if (commit.Drops && table?.Metadata.Id == commit.Metadata!.Id)
                 await new TableDeletion(catalog.Store, listing, time).RemoveAsync(table, ct);
             if (commit is { Drops: false, Table.View: not null } && table?.Metadata.Id == commit.Metadata!.Id)
-                await catalog.Store.DeleteAsync(DatasetFolders.Container, ViewFiles.PathOf(table.Dataset), ct);
+                await new StagedViews(catalog.Store, catalog.Log).DeleteReplacedAsync(commit.Table, ct);
         }, ct);
     }
 }

@@ -67,6 +67,9 @@ internal sealed record StagedCommit(string Table, string Job, string File)
     public RenameOrigin? Origin { get; init; }
 }
 
+/// <summary>How many commits and statements about grants a transaction had at a SAVEPOINT.</summary>
+internal sealed record StoredSavepoint(string Name, int Commits, int Grants);
+
 /// <summary>A transaction as it is stored. Its commits may quote values, so they are in their tables' folders instead.</summary>
 /// <param name="Id">Its id.</param>
 /// <param name="Owner">The only user who may use it.</param>
@@ -88,14 +91,29 @@ internal sealed record TransactionRecord(string Id, string? Owner)
     /// <summary>The tables that nobody else may change until its COMMIT.</summary>
     public IReadOnlyList<ReadVersion> Reads { get; init; } = [];
 
-    /// <summary>How many commits it had at each savepoint.</summary>
+    /// <summary>Its savepoints, oldest first. Of several with one name, the latest counts.</summary>
+    public IReadOnlyList<StoredSavepoint> SavepointStack
+    {
+        get => field ?? [.. Savepoints.OrderBy(one => one.Value).Select(one => new StoredSavepoint(one.Key, one.Value, Grants: 0))];
+        init;
+    }
+
+    /// <summary>In a record of version 1.4, how many commits it had at each savepoint.</summary>
     public IReadOnlyDictionary<string, int> Savepoints { get; init; } = new Dictionary<string, int>();
 
     /// <summary>Its statements about grants, in their order.</summary>
     public IReadOnlyList<StagedGrant> Grants { get; init; } = [];
 
-    /// <summary>How many of those it had at each savepoint.</summary>
-    public IReadOnlyDictionary<string, int> GrantSavepoints { get; init; } = new Dictionary<string, int>();
+    /// <summary>Whether its isolation level adds all that it reads to <see cref="Reads"/>.</summary>
+    public bool LocksReads { get; init; }
+
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>In a script, the latest step that has started. A late attempt of an earlier one must not run.</summary>
+    public int Step { get; init; }
+
+    /// <summary>In a script, the latest step whose SAVEPOINT, ROLLBACK TO or the like has had its effect; null for none.</summary>
+    public int? ControlledStep { get; init; }
 
     public DateTimeOffset UpdatedAt { get; init; }
 

@@ -1,10 +1,9 @@
 using System.Security.Cryptography;
-using System.Text.RegularExpressions;
 
 namespace Pipeline.Storage;
 
-/// <summary>The transaction whose staged commits the running request or task sees. A job's id names its transaction.</summary>
-internal sealed partial class TransactionScope : IDisposable
+/// <summary>The transaction whose staged commits the running request or task sees.</summary>
+internal sealed class TransactionScope : IDisposable
 {
     public const int IdLength = 16;
 
@@ -34,12 +33,6 @@ internal sealed partial class TransactionScope : IDisposable
 
     public static bool IsId(string id) => id.Length == IdLength && id.All(char.IsAsciiHexDigitLower);
 
-    /// <summary>Whether a job is a statement of some transaction.</summary>
-    public static bool IsJob(string jobId) => Suffix().IsMatch(jobId);
-
-    /// <summary>What the id of a job in a transaction ends with.</summary>
-    public static string JobSuffix(string id, bool stages) => $"-t{(stages ? 'w' : 'r')}{id}";
-
     /// <summary>Reads in a transaction until it is disposed, or the calling asynchronous method ends.</summary>
     public static TransactionScope Enter(TransactionRecord record) => s_current.Value = new(record.Id) { _record = record };
 
@@ -48,8 +41,8 @@ internal sealed partial class TransactionScope : IDisposable
         s_current.Value = new(record.Id) { _record = record, Job = record.RunningJob, Stages = true };
 
     /// <summary>Runs in the transaction of a job, if it has one, until the calling asynchronous method ends.</summary>
-    public static void EnterJob(string jobId) => s_current.Value = Suffix().Match(jobId) is { Success: true, Groups: var groups }
-        ? new(groups["id"].Value) { Job = jobId, Stages = groups["mode"].Value == "w" } : null;
+    public static void EnterJob(string jobId, JobTransaction? transaction) =>
+        s_current.Value = transaction is null ? null : new(transaction.Id) { Job = jobId, Stages = transaction.Stages };
 
     /// <summary>Runs outside of any transaction until the calling asynchronous method ends.</summary>
     public static void Leave() => s_current.Value = null;
@@ -67,7 +60,4 @@ internal sealed partial class TransactionScope : IDisposable
     public void Keep(TransactionRecord? record) => _record = record;
 
     public void Dispose() => _hasEnded = true;
-
-    [GeneratedRegex("(?:^[0-9]{8}-[0-9]{6}-[0-9a-z]{8}|--statement[0-9]+)-t(?<mode>[wr])(?<id>[0-9a-f]{16})$")]
-    private static partial Regex Suffix();
 }

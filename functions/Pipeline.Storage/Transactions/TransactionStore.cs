@@ -82,7 +82,7 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
         {
             var actions = await ReadAsync(record, commit, ct) ?? [];
             var paths = actions.Select(action => action.Add?.Path ?? action.Remove?.Path).OfType<string>()
-                .Where(path => commit.Job == record.Id || path.Contains(commit.Job, StringComparison.Ordinal));
+                .Where(path => commit.Job == record.Id || $"/{path}".Contains($"/{commit.Job}~", StringComparison.Ordinal));
             // Converted files and the copies of a rename are not named after their job.
             if (commit.OwnsFiles || commit.Effect == StagedEffect.CreatesTable)
                 paths = paths.Union(actions.Select(action => action.Add?.Path).OfType<string>().Where(DatasetFolders.IsTableFile));

@@ -47,28 +47,29 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
         return all.Count == record.Reads.Count && record.ETag is not null ? record : await WriteAsync(record with { Reads = all }, ct);
     }
 
-    public Task SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) => WriteAsync(record with
-    {
-        Savepoints = new Dictionary<string, int>(record.Savepoints) { [savepoint] = record.Commits.Count },
-        GrantSavepoints = new Dictionary<string, int>(record.GrantSavepoints) { [savepoint] = record.Grants.Count },
-    }, ct);
+    public Task<TransactionRecord> SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) => WriteAsync(
+        record with { SavepointStack = [.. record.SavepointStack, new(savepoint, record.Commits.Count, record.Grants.Count)] }, ct);
+
+    /// <summary>Removes a savepoint, and those after it.</summary>
+    public Task<TransactionRecord> ReleaseAsync(TransactionRecord record, string savepoint, CancellationToken ct) =>
+        WriteAsync(record with { SavepointStack = [.. record.SavepointStack.Take(IndexOf(record, savepoint))] }, ct);
 
     /// <summary>Undoes the commits after a savepoint.</summary>
-    public async Task RollBackToAsync(TransactionRecord record, string savepoint, CancellationToken ct)
+    public async Task<TransactionRecord> RollBackToAsync(TransactionRecord record, string savepoint, CancellationToken ct)
     {
-        if (!record.Savepoints.TryGetValue(savepoint, out var count))
-            throw new StorageException($"There is no savepoint '{savepoint}'.") { Code = ErrorCodes.UnknownObject };
-        var kept = record.Commits.Take(count).ToList();
-        await WriteAsync(record with
+        var stack = record.SavepointStack.Take(IndexOf(record, savepoint) + 1).ToList();
+        var kept = record.Commits.Take(stack[^1].Commits).ToList();
+        var undone = await WriteAsync(record with
         {
             RunningJob = null,
             Commits = kept,
-            Grants = [.. record.Grants.Take(record.GrantSavepoints.GetValueOrDefault(savepoint))],
+            Grants = [.. record.Grants.Take(stack[^1].Grants)],
             Tables = [.. record.Tables.IntersectBy(kept.Select(commit => commit.Table), table => table.Name)],
-            Savepoints = record.Savepoints.Where(other => other.Value <= count).ToDictionary(),
+            SavepointStack = stack,
         }, ct);
-        await _records.DiscardAsync(record, record.Commits.Skip(count), ct);
-        await Relations.ReleaseAsync(record.Tables.ExceptBy(kept.Select(commit => commit.Table), table => table.Name), ct);
+        await _records.DiscardAsync(record, record.Commits.Skip(kept.Count), ct);
+        await Relations.ReleaseAsync(record.Tables.Except(undone.Tables), ct);
+        return undone;
     }
 
     /// <inheritdoc cref="TransactionCommitter.CommitAsync"/>
@@ -119,6 +120,12 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
         }
     }
 
-    private async Task<TransactionRecord> WriteAsync(TransactionRecord record, CancellationToken ct) =>
+    /// <summary>Stores a record.</summary>
+    /// <exception cref="StorageException">Another writer has changed or deleted it since it was read.</exception>
+    public async Task<TransactionRecord> WriteAsync(TransactionRecord record, CancellationToken ct) =>
         await _records.TryWriteAsync(record, ct) ?? throw TransactionStore.Ended();
+
+    private static int IndexOf(TransactionRecord record, string savepoint) =>
+        record.SavepointStack.ToList().FindLastIndex(one => one.Name == savepoint) is >= 0 and var index ? index
+            : throw new StorageException($"There is no savepoint '{savepoint}'.") { Code = ErrorCodes.UnknownObject };
 }

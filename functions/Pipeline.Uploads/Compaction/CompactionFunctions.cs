@@ -15,11 +15,12 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
 
     /// <summary>
     /// Checks every five minutes which of the datasets that are written all the time have many small files. A compaction also removes files
-    /// that no version needs any more.
+    /// that no version needs any more. Tables that a swap has renamed get their own files.
     /// </summary>
     [Function("CompactDatasets")]
     public async Task RunAsync([TimerTrigger("0 */5 * * * *")] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken)
     {
+        await CompleteCopiesAsync(cancellationToken);
         foreach (var writer in writers)
         {
             foreach (var dataset in await writer.DatasetsAsync(cancellationToken))
@@ -46,6 +47,23 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
         var id = await StartAsync(client, name, cancellationToken);
         return Responses.Ok(new CompactionStarted(name, id, client.CreateHttpManagementPayload(id).StatusQueryGetUri), StatusCodes.Status202Accepted);
     }
+
+    internal async Task CompleteCopiesAsync(CancellationToken ct)
+    {
+        foreach (var table in await listing.Log.Copies.ListDueAsync(time.GetUtcNow(), ct))
+        {
+            try
+            {
+                await listing.Log.Copies.CompleteAsync(table, ct);
+            }
+            catch (StorageException e)
+            {
+                logger.LogError("Could not copy the files of dataset '{Dataset}': {Reason}", table, e.Message);
+            }
+        }
+    }
+
+    internal Task RemoveEmptyFoldersAsync(CancellationToken ct) => EmptyFolders.RemoveAsync(datasets.Store, ct);
 
     internal Task ExpireTransactionsAsync(CancellationToken ct) => new Transactions(datasets, listing, time).ExpireAsync(ct);
 

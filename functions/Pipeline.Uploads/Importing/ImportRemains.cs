@@ -27,7 +27,7 @@ internal sealed class ImportRemains(IObjectStore store, JobSpecs specs, DatasetL
     internal static async Task RemovePartsAsync(
         IObjectStore store, DeltaSnapshot? table, string dataset, List<string> runs, CancellationToken ct)
     {
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
+        foreach (var file in await CopyPins.Of(store).ListOwnAsync(dataset, table, ct))
         {
             if (runs.Exists(run => file.Path.Contains($".import~{run}-", StringComparison.Ordinal))
                 && !DatasetUploads.IsKnown(table, TableCommitter.Describe(dataset, file)))

@@ -23,6 +23,9 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     private readonly Lock _gate = new();
     private int _steps;
     private int _killAt;
+    private long _reads;
+    private long _writes;
+    private long _bytesRead;
 
     public sealed class KilledException : Exception;
 
@@ -50,6 +53,20 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     /// <summary>Runs once, when a listing has given its first object.</summary>
     public Func<Task>? DuringListing { get; set; }
 
+    /// <summary>Whether listings have a path.</summary>
+    public Func<string, bool> IsListed { get; init; } = _ => true;
+
+    /// <summary>The bytes of all ranges that were read.</summary>
+    public long BytesRead => Interlocked.Read(ref _bytesRead);
+
+    private bool IsRemote { get; init; }
+
+    /// <summary>A store whose objects cannot be read in place, as in Blob storage.</summary>
+    public static FaultyStore Remote(IObjectStore inner) => new(inner) { IsRemote = true };
+
+    /// <summary>What an account would bill since the last call: reads, and writes with listings.</summary>
+    public (long Reads, long Writes) Take() => (Interlocked.Exchange(ref _reads, 0), Interlocked.Exchange(ref _writes, 0));
+
     /// <summary>Dies before the n-th change from now on, once; 0 for never.</summary>
     public void KillAt(int step) => (_steps, _killAt) = (0, step);
 
@@ -57,6 +74,7 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     {
         BeforeLook(container);
         BeforeLookAt(path);
+        Interlocked.Increment(ref _reads);
         var found = await inner.FindAsync(container, path, ct);
         await AfterLook();
         return found;
@@ -66,9 +84,10 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     {
         BeforeLook(container);
         BeforeLookAt(prefix);
+        Interlocked.Increment(ref _writes);
         await foreach (var found in inner.ListAsync(container, prefix, ct))
         {
-            yield return found;
+            if (IsListed(found.Path)) yield return found;
             if (DuringListing is { } act)
             {
                 DuringListing = null;
@@ -80,13 +99,17 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     public async Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct)
     {
         await Before(new StoreCall(StoreOperation.Read, container, path));
+        Interlocked.Increment(ref _reads);
         return await inner.OpenReadAsync(container, path, ct);
     }
 
     public async Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct)
     {
         await Before(new StoreCall(StoreOperation.Read, container, path));
-        return await inner.ReadRangeAsync(container, path, offset, buffer, ifMatch, ct);
+        Interlocked.Increment(ref _reads);
+        var read = await inner.ReadRangeAsync(container, path, offset, buffer, ifMatch, ct);
+        Interlocked.Add(ref _bytesRead, read);
+        return read;
     }
 
     public Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct) => ChangeAsync(
@@ -96,7 +119,7 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     public Task<bool> DeleteAsync(string container, string path, CancellationToken ct) =>
         ChangeAsync(new StoreCall(StoreOperation.Delete, container, path), () => inner.DeleteAsync(container, path, ct));
 
-    public string? LocalPath(string container, string path) => inner.LocalPath(container, path);
+    public string? LocalPath(string container, string path) => IsRemote ? null : inner.LocalPath(container, path);
 
     private async Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, Func<string, byte[], byte[]?> change, CancellationToken ct)
     {
@@ -119,6 +142,7 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
             throw new KilledException();
         }
         await Before(call);
+        if (call.Operation == StoreOperation.Write) Interlocked.Increment(ref _writes);
         var result = await change();
         await After(call);
         return result;

@@ -358,6 +358,18 @@ public abstract class ObjectStoreContract
     }
 
     [SkippableFact]
+    public async Task DeleteIfMatch_DeletesOnlyTheVersionThatWasListed()
+    {
+        var first = await WriteAsync("a", "one");
+        await WriteAsync("a", "two");
+
+        Assert.False(await Store.DeleteIfMatchAsync(_container, "a", first.ETag, s_ct));
+        var listed = await Store.ListAsync(_container, "", s_ct).SingleAsync();
+        Assert.True(await OtherStore().DeleteIfMatchAsync(_container, "a", listed.ETag, s_ct));
+        Assert.False(await Store.DeleteIfMatchAsync(_container, "a", listed.ETag, s_ct));
+    }
+
+    [SkippableFact]
     public async Task Delete_MissingObjectOrContainer_IsFalse()
     {
         Assert.False(await Store.DeleteAsync(_container, "none", s_ct));

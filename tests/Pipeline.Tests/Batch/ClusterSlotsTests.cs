@@ -4,13 +4,14 @@ using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.Hosting;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch;
 
 /// <summary>In a cluster, the default split follows the slots of its members.</summary>
 public sealed class ClusterSlotsTests : IDisposable
 {
-    private readonly BatchBed _bed = new(over: store => new CountingStore(store));
+    private readonly BatchBed _bed = new(over: store => FaultyStore.Remote(store));
 
     public void Dispose() => _bed.Dispose();
 

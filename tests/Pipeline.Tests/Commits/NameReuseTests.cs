@@ -104,6 +104,22 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
     }
 
     [Fact]
+    public async Task Deletion_ThatIsMinutesLate_LeavesTheNextViewOfItsNameAlone()
+    {
+        await _sql.RunAsync("create view shown as select 1 n");
+        using var held = _cluster.Storage.Hold(request => request is { Method: "DELETE", Path: "datasets/shown/_view.json" });
+        var dropping = new ClusterSession(_cluster).TryAsync("drop view shown");
+        await held.Sent;
+        _cluster.Clock.Advance(TimeSpan.FromMinutes(2));
+
+        await _sql.RunAsync("drop view shown", "create view shown as select 2 n");
+        held.Release();
+        await dropping;
+
+        Assert.Equal("2", await _sql.RunAsync("from shown"));
+    }
+
+    [Fact]
     public async Task DeltaTable_CopiedOverAVacantLog_IsReported_AndOpensAfterTheRemedy()
     {
         await _sql.RunAsync("create table saved as select 1 n", "create table lost as select 2 n", "drop table lost");
@@ -152,10 +168,11 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
 
         Assert.Equal([DeltaPath.Commit("old", 0)], PathsOf("old"));
 
-        Task ExpireAsync(int days)
+        async Task ExpireAsync(int days)
         {
             _cluster.Clock.Advance(TimeSpan.FromDays(days));
-            return host.Get<TableCommitter>().Deletion.ExpireAsync(host.Get<DatasetCatalog>().Relations, default);
+            await new RecycleBin(host.Get<DatasetCatalog>(), host.Get<DatasetListing>(), _cluster.Clock).ExpireAsync(default);
+            await host.Get<TableCommitter>().Deletion.ExpireAsync(host.Get<DatasetCatalog>().Relations, default);
         }
     }
 

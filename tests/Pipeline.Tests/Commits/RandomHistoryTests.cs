@@ -16,7 +16,8 @@ public sealed class RandomHistoryTests
     public void Workloads_Together_HaveAStepForEveryHandler()
     {
         using var lake = new TemporaryFolder();
-        var steps = Workloads.All.SelectMany(make => make(new Steps(lake.Path), new Names("a", "b", "c", "v", "m")).Steps);
+        var steps = Workloads.All.SelectMany(make => make(new Steps(lake.Path), new Names("a", "b", "c", "v", "m")).AllSteps)
+            .Where(step => step is not (RequestStep or BlobStep));
         var handlers = typeof(StatementHandler).Assembly.GetTypes()
             .Where(type => type.IsSubclassOf(typeof(StatementHandler)) && !type.IsAbstract);
 
@@ -75,7 +76,9 @@ public sealed class RandomHistoryTests
 
         using var held = cluster.Storage.Hold(request => request is { IsOfDatasets: true, IsChange: true }, skipped: random.Next(25));
         var sessions = workloads.ConvertAll(history.RunAsync);
-        var all = cluster.SkipWaitsAsync(Task.WhenAll(sessions));
+        // If a fault stops the timer, its next run goes on.
+        Task timer = random.Next(3) == 0 ? Task.WhenAny(cluster.CompleteCopiesAsync()) : Task.CompletedTask;
+        var all = cluster.SkipWaitsAsync(Task.WhenAll([.. sessions, timer]));
         if (await Task.WhenAny(held.Sent, all) == held.Sent)
         {
             history.Note($"{await held.Sent} is late{(kills ? ", and the host is killed" : "")}");

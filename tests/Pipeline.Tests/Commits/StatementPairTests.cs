@@ -20,6 +20,7 @@ public sealed class StatementPairTests
             {
                 { "rename", "rename" }, { "rename", "create" }, { "rename", "recreate" }, { "undrop", "rotate" }, { "undrop", "replace" },
                 { "recreate", "recreate" }, { "swap", "insert" }, { "transfer", "rename" }, { "create", "copy" }, { "optimize", "rotate" },
+                { "dbt", "rotate" }, { "rename", "blob" }, { "upload", "recreate" },
             };
         }
 
@@ -38,6 +39,7 @@ public sealed class StatementPairTests
     [InlineData("undrop", "insert", "PUT datasets/a.*/_delta_log/")]
     [InlineData("write and read", "insert", "PUT datasets/b.*/_staged/")]
     [InlineData("select", "transfer", "datasets/b.*/_delta_log/(0+1.json)?$")]
+    [InlineData("rename", "blob", "PUT datasets/a.*/_delta_log/0+4")]
     [InlineData("rebuild", "select", "PUT datasets/b.*/_delta_log/")]
     public async Task Workload_WhoseCriticalRequestIsLate_EndsAsTheModelAllows(string slow, string other, string request)
     {

@@ -23,6 +23,8 @@ internal sealed class ClusterHost(TestCluster cluster, HostRoles roles) : IAsync
 
     public IServiceProvider Services => _host.Host.Services;
 
+    public Uri Address => _host.Client.BaseAddress!;
+
     public async Task StartAsync(int number)
     {
         var settings = AppFunction.All.Where(function => function.Trigger is TimerTriggerAttribute or BlobTriggerAttribute
@@ -31,13 +33,17 @@ internal sealed class ClusterHost(TestCluster cluster, HostRoles roles) : IAsync
         settings["PipelineConnections:lake:directory"] = cluster.Lake;
         settings["PipelineConnections:lake:writable"] = "true";
         settings["Pipeline:EventHubs:Hubs:events:Partitions"] = "1";
+        settings["PipelineCommandPrograms"] = "sh";
+        settings["PipelineRegion"] = "westeurope";
+        settings["PipelineCompactionMinFiles"] = "2";
+        settings["PipelineCompactionGrace"] = "0s";
         var client = new StorageClient(cluster.Storage, number, _killed.Token);
         _host = await TestHost.StartAsync(
             [typeof(PipelineApp)],
             (builder, configuration) =>
             {
-                builder.Services.Replace(ServiceDescriptor.Singleton<IObjectStore>(services =>
-                    new PatientStore(new ConnectedStore(client, services.GetRequiredService<StorageConnections>()), cluster.Clock)));
+                builder.Services.Replace(ServiceDescriptor.Singleton<IObjectStore>(services => new DeferredCopyStore(
+                    new PatientStore(new ConnectedStore(client, services.GetRequiredService<StorageConnections>()), cluster.Clock))));
                 PipelineApp.Configure(builder, configuration);
                 if (cluster.Flex is not null) builder.Services.Replace(ServiceDescriptor.Singleton(FlexProfile.CreateMemory()));
             },

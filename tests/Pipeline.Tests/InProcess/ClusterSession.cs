@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Jobs;
 
 namespace Pipeline.Tests.InProcess;
 
@@ -48,6 +49,7 @@ internal sealed class ClusterSession(TestCluster cluster, string? key = null)
 
     public async Task<Reply> TryAsync(string sql)
     {
+        if (sql.StartsWith("begin ", StringComparison.Ordinal)) _transaction = Unstarted;
         var body = new JsonObject { ["query"] = sql };
         if (_transaction is not null) body["transaction"] = _transaction;
         if (_transaction is not null && Isolation is not null) body["isolation"] = Isolation;
@@ -75,6 +77,18 @@ internal sealed class ClusterSession(TestCluster cluster, string? key = null)
             >= HttpStatusCode.BadRequest => new Reply.Failed((string?)(json["code"] ?? json["errors"]?[0]?["code"]), $"{json["detail"]}"),
             _ => new Reply.Done(Show(json["rows"] as JsonArray ?? [])),
         };
+    }
+
+    /// <summary>Starts a compaction, which goes on in the background.</summary>
+    public async Task<Reply> CompactAsync(string table) =>
+        await cluster.AnyHost().SendAsync(HttpMethod.Post, $"datasets/{table}/compact") is { Status: not HttpStatusCode.Accepted } rejected
+            ? new Reply.Failed(null, rejected.Body) : new Reply.Done();
+
+    /// <summary>Runs a job, and returns it when it has ended.</summary>
+    public async Task<JobView> RunJobAsync(string query, object? tables = null, object? output = null)
+    {
+        var spec = JsonSerializer.Serialize(new { kind = "batch", name = "job", query, tables, output }, Responses.Json);
+        return await cluster.WaitForJobAsync(await cluster.AnyHost().SendAsync(HttpMethod.Post, "jobs", spec, key));
     }
 
     private static string Show(JsonArray rows) =>

@@ -1,4 +1,11 @@
+using System.Text;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Grid.Applications;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+using Pipeline.Tests.Grid.Api;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.InProcess;
 
@@ -29,20 +36,30 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
             "kind": "simulation", "program": "shallow-water", "parameters": { "case": 5, "rows": 16, "columns": 32 }, "ranks": 2,
             "hosts": 2, "steps": 20, "checkpoints": { "steps": 5 }, "outputs": { "every": 10 }
             """,
+        ["scoring"] = """ "kind": "scoring", "model": "base", "dataset": "points", "output": "NAME" """,
+        ["evaluation"] = """ "kind": "evaluation", "models": ["base"], "dataset": "points" """,
+        ["import"] = """ "kind": "import", "dataset": "NAME" """,
+        ["command"] = """ "kind": "command", "command": ["sh", "-c", "echo done"], "each": { "count": 3 } """,
+        ["grid"] = """
+            "kind": "grid", "application": "alignment", "minQuorum": 1, "adaptive": false,
+            "parameters": { "reference": "genes/reference.fasta", "readsPerUnit": 2, "reads": { "count": 6, "length": 30, "seed": 4 } }
+            """,
     };
 
     private readonly TestCluster _cluster = shared.Cluster;
     private readonly ClusterSession _session = new(shared.Cluster);
 
-    public static TheoryData<string> Kinds => [.. s_specs.Keys];
+    // The command needs a POSIX shell.
+    public static TheoryData<string> Kinds => [.. s_specs.Keys.Where(kind => kind != "command" || !OperatingSystem.IsWindows())];
 
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task Job_WhoseHostIsKilled_HasTheSameResult(string kind)
     {
         await _session.RunAsync(Points);
+        if (kind is "scoring" or "evaluation") await _cluster.WaitForJobAsync(await SubmitAsync("base", s_specs["trees"]));
         _cluster.Storage.TakeRequests();
-        var undisturbed = await _cluster.WaitForJobAsync(await SubmitAsync(kind, s_specs[kind]));
+        var undisturbed = await RunAsync(kind, kind);
         var writes = _cluster.Storage.TakeRequests().Count(IsWriteOfTask);
         Assert.Null(undisturbed.Error);
         var expected = await ResultAsync(kind, kind);
@@ -53,7 +70,7 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
             var (name, redeliveries) = ($"{kind}{round}", _cluster.Hub.Redeliveries);
             // The number of writes varies a little, so the last ones are left out.
             using var held = _cluster.Storage.Hold(IsWriteOfTask, skipped: random.Next(writes / 4, writes * 3 / 4));
-            var job = _cluster.WaitForJobAsync(await SubmitAsync(name, s_specs[kind]));
+            var job = RunAsync(kind, name);
             Assert.Same(held.Sent, await Task.WhenAny(held.Sent, job));
             await _cluster.RestartAsync(await held.Sent);
             held.Release();
@@ -67,13 +84,32 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
     private static bool IsWriteOfTask(StorageRequest request) =>
         request is { Method: "PUT", Job: not null } && request.Path.Split('/')[0] is "jobs" or "results" or "datasets" or "models";
 
+    private async Task<JobView> RunAsync(string kind, string name)
+    {
+        if (kind == "import") await WriteAsync($"{name}/rows.csv", "x,s\n1,a\n2,b\n");
+        if (kind == "grid") await WriteAsync("genes/reference.fasta", $">reference\n{new Random(1).GetString("ACGT", 500)}\n");
+        var job = _cluster.WaitForJobAsync(await SubmitAsync(name, s_specs[kind]));
+        if (kind != "grid") return await job;
+
+        using var folder = new TemporaryFolder();
+        using var balancer = new LoadBalancer(_cluster);
+        var host = _cluster.AnyHost();
+        var application = host.Services.GetServices<IGridApplication>().First(one => one.Name == "alignment");
+        await using var volunteer = RunningVolunteer.Start(RunningVolunteer.Settings(host.Address, folder.Path), application, balancer);
+        await _cluster.SkipWaitsAsync(job);
+        return await job;
+    }
+
+    private Task<ObjectInfo> WriteAsync(string path, string text) => _cluster.Storage.Objects
+        .WriteAsync(DatasetFolders.Container, path, new MemoryStream(Encoding.ASCII.GetBytes(text)), WriteCondition.None, default);
+
     private Task<HostResponse> SubmitAsync(string name, string fields) => _cluster.AnyHost().SendAsync(
         HttpMethod.Post, "jobs", $$"""{ "id": "NAME", "name": "NAME", {{fields}} }""".Replace("NAME", name, StringComparison.Ordinal));
 
     // The rows of a training are its epochs with their times, so its model is compared by what it predicts.
     private async Task<string> ResultAsync(string kind, string name)
     {
-        if (kind == "workflow") return await _session.RunAsync($"select count(*), sum(x) from {name}");
+        if (kind is "workflow" or "import" or "scoring") return await _session.RunAsync($"select count(*), sum(x) from {name}");
         if (kind is "network" or "trees")
         {
             var scoring = $""" "kind": "scoring", "model": "{name}", "dataset": "points", "output": "NAME" """;
@@ -84,5 +120,14 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
         var rows = JsonNode.Parse((await _cluster.AnyHost().SendAsync(HttpMethod.Get, $"jobs/{name}/result")).Body)!["rows"]!.AsArray();
         Assert.NotEmpty(rows);
         return rows.ToJsonString();
+    }
+
+    private sealed class LoadBalancer(TestCluster cluster) : DelegatingHandler(new SocketsHttpHandler())
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.RequestUri = new Uri(cluster.AnyHost().Address, request.RequestUri!.PathAndQuery);
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 }

@@ -13,9 +13,27 @@ internal sealed record StorageRequest(int Host, string Method, string Path)
     /// <summary>The job whose task has sent it; null for others.</summary>
     public string? Job { get; } = DataFlow.Current?.JobId;
 
-    public bool IsChange => Method is "PUT" or "DELETE";
+    /// <summary>The objects that it has listed.</summary>
+    public IReadOnlyList<ObjectInfo> Listed { get; init; } = [];
+
+    /// <summary>Its start and its end, as positions in the order of all such events.</summary>
+    public (long Start, long End) Span { get; init; }
+
+    public bool IsChange => Method is "PUT" or "COPY" or "DELETE";
 
     public bool IsOfDatasets => Path.StartsWith($"{DatasetFolders.Container}/", StringComparison.Ordinal);
+
+    /// <summary>The greatest number of some requests that ran one after another.</summary>
+    public static int InSequence(IEnumerable<StorageRequest> requests)
+    {
+        var (count, end) = (0, 0L);
+        foreach (var span in requests.Select(request => request.Span).OrderBy(span => span.End))
+        {
+            if (span.Start > end) (count, end) = (count + 1, span.End);
+        }
+
+        return count;
+    }
 
     public override string ToString() => $"host {Host}: {Method} {Path}";
 }
@@ -52,6 +70,7 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
     private readonly ConcurrentQueue<StorageRequest> _served = new();
     private Func<StorageRequest, Task> _pass = _ => Task.CompletedTask;
     private int _inFlight;
+    private long _events;
 
     /// <summary>The objects, for a test's own requests.</summary>
     public MemoryStore Objects { get; } = new(clock);
@@ -59,10 +78,13 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
     /// <summary>Whether it sorts a slash before all other characters, and keeps empty folders, as Data Lake Storage does.</summary>
     public bool IsDataLake { get; init; }
 
-    /// <summary>The top folders that were ever written to.</summary>
+    /// <summary>In a Data Lake, the folders that were written to, and have not been deleted.</summary>
     public ConcurrentDictionary<(string Container, string Name), bool> Folders { get; } = new();
 
     public StorageFaults Faults { get; set; } = new();
+
+    /// <summary>How long a request takes, so that those which do not wait for each other overlap.</summary>
+    public TimeSpan Latency { get; set; }
 
     public bool IsIdle => Volatile.Read(ref _inFlight) == 0;
 
@@ -85,19 +107,21 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
     public async Task<T> ServeAsync<T>(StorageRequest request, Func<Task<T>> apply, Func<T, long>? bytesOf)
     {
         Interlocked.Increment(ref _inFlight);
+        var start = Interlocked.Increment(ref _events);
         try
         {
             await _pass(request);
+            await Task.Delay(Latency);
             if (Draw() < Faults.Delayed) await Task.Delay(TimeSpan.FromMilliseconds(Draw() * MaxDelayMilliseconds));
             if (Draw() < Faults.Failed) throw new StorageException($"503 for {request}") { IsUnavailable = true, MayHeal = true };
             if (request.IsChange && Draw() < Faults.Repeated) await apply();
             var response = await apply();
-            request = request with { Bytes = bytesOf?.Invoke(response) ?? 0 };
+            request = request with { Bytes = bytesOf?.Invoke(response) ?? 0, Listed = response as List<ObjectInfo> ?? [] };
             return response;
         }
         finally
         {
-            _served.Enqueue(request);
+            _served.Enqueue(request with { Span = (start, Interlocked.Increment(ref _events)) });
             Interlocked.Decrement(ref _inFlight);
         }
     }

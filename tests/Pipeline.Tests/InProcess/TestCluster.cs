@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text.Json;
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Jobs;
 using Pipeline.Tests.Storage;
 using Pipeline.Timers;
+using Pipeline.Uploads;
 
 namespace Pipeline.Tests.InProcess;
 
@@ -140,9 +142,14 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task PassDaysAsync(int days)
     {
         Clock.Advance(TimeSpan.FromDays(days));
+        await CompleteCopiesAsync();
         foreach (var duty in MaintenanceDuty.All) await duty.RunAsync(AnyHost().Services, Hub.Client, default);
         await SettleAsync();
     }
+
+    /// <summary>Does what a timer does every five minutes: swapped tables get their own files.</summary>
+    public Task CompleteCopiesAsync() =>
+        ActivatorUtilities.CreateInstance<CompactionFunctions>(AnyHost().Services).CompleteCopiesAsync(default);
 
     public async ValueTask DisposeAsync()
     {

@@ -8,7 +8,6 @@ using Moq;
 using Pipeline.Embedded.Durable;
 using Pipeline.Jobs;
 using Pipeline.Storage;
-using Pipeline.Tests.Batch;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Jobs;
@@ -27,7 +26,7 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
 
     private readonly Func<Action<IServiceCollection>, IServiceProvider> _create;
-    private readonly CountingStore _counted;
+    private readonly FaultyStore _counted;
     private readonly List<IServiceProvider> _free;
     private readonly SemaphoreSlim _slots;
     private readonly Random _random = new(1);
@@ -45,7 +44,7 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
     public OneSlotInstances(int count, IObjectStore store, Func<Action<IServiceCollection>, IServiceProvider> create)
     {
         Store = new FaultyStore(store) { Before = BeforeAsync, After = call => Task.FromResult(Written(call.Path).TrySetResult()) };
-        (_create, _counted, _slots) = (create, new CountingStore(Store), new SemaphoreSlim(count));
+        (_create, _counted, _slots) = (create, FaultyStore.Remote(Store), new SemaphoreSlim(count));
         _free = [.. Enumerable.Range(0, count).Select(_ => Start())];
     }
 

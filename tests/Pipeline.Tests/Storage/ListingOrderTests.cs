@@ -66,7 +66,7 @@ public sealed class ListingOrderTests
         await dataset.LoadCopiesAsync();
         Deliver();
         if (isDeleted) await dataset.Store.DeleteAsync("datasets", first, default);
-        var store = new IncompleteStore(dataset.Store, first);
+        var store = new FaultyStore(dataset.Store) { IsListed = path => path != first };
         var catalog = new DatasetCatalog(store, new DatasetListing(store), dataset.Writer.Catalog.Footers);
 
         var folder = await new ArrivalInspector(catalog, new ImportReceipts(store)).InspectAsync("t", default);
@@ -98,26 +98,5 @@ public sealed class ListingOrderTests
                 yield return new ObjectInfo("datasets", path, 1, "1", DateTimeOffset.UnixEpoch);
             }
         }
-    }
-
-    private sealed class IncompleteStore(IObjectStore inner, string unlisted) : IObjectStore
-    {
-        public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct) =>
-            inner.ListAsync(container, prefix, ct).Where(file => file.Path != unlisted);
-
-        public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct) => inner.FindAsync(container, path, ct);
-
-        public Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct) => inner.OpenReadAsync(container, path, ct);
-
-        public Task<int> ReadRangeAsync(
-            string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct) =>
-            inner.ReadRangeAsync(container, path, offset, buffer, ifMatch, ct);
-
-        public Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct) =>
-            inner.WriteAsync(container, path, content, condition, ct);
-
-        public Task<bool> DeleteAsync(string container, string path, CancellationToken ct) => inner.DeleteAsync(container, path, ct);
-
-        public string? LocalPath(string container, string path) => inner.LocalPath(container, path);
     }
 }

@@ -5,7 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Storage;
 
 /// <summary>A store in memory that keeps conditions.</summary>
-internal sealed class MemoryStore(TimeProvider? time = null) : IObjectStore
+internal sealed class MemoryStore(TimeProvider? time = null) : IObjectStore, IConditionalDeletes
 {
     private readonly ConcurrentDictionary<string, StoredObject> _objects = new(StringComparer.Ordinal);
     private readonly Lock _writing = new();
@@ -43,7 +43,7 @@ internal sealed class MemoryStore(TimeProvider? time = null) : IObjectStore
     public async Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct)
     {
         var found = _objects.GetValueOrDefault($"{container}/{path}");
-        if (ifMatch is not null && (found is null || Info(container, path, found).ETag != ifMatch))
+        if (ifMatch is not null && found is not null && Info(container, path, found).ETag != ifMatch)
             throw ConditionFailedException.Changed(container, path);
         await using var stream = new MemoryStream(found?.Bytes ?? throw new ObjectNotFoundException(container, path), writable: false);
         stream.Position = Math.Min(offset, stream.Length);
@@ -67,6 +67,10 @@ internal sealed class MemoryStore(TimeProvider? time = null) : IObjectStore
     }
 
     public Task<bool> DeleteAsync(string container, string path, CancellationToken ct) => Task.FromResult(_objects.TryRemove($"{container}/{path}", out _));
+
+    public Task<bool> DeleteIfMatchAsync(string container, string path, string etag, CancellationToken ct) => Task.FromResult(
+        _objects.TryGetValue($"{container}/{path}", out var found) && Info(container, path, found).ETag == etag
+        && _objects.TryRemove(KeyValuePair.Create($"{container}/{path}", found)));
 
     public string? LocalPath(string container, string path) => null;
 

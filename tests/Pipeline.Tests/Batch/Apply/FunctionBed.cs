@@ -2,13 +2,14 @@ using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Batch;
 using Pipeline.Jobs;
 using Pipeline.Tests.Batch.Statements;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch.Apply;
 
 /// <summary>An app over remote storage with one batch function, which is named <c>f</c>.</summary>
 internal sealed class FunctionBed(Delegate function, Action<IServiceCollection>? configure = null) : IDisposable
 {
-    public BatchBed Bed { get; } = new(over: store => new CountingStore(store), configure: services =>
+    public BatchBed Bed { get; } = new(over: store => FaultyStore.Remote(store), configure: services =>
     {
         services.AddBatchFunction("f", function);
         configure?.Invoke(services);

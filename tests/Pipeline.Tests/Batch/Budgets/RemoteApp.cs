@@ -5,25 +5,26 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Jobs;
 using Pipeline.Storage;
-using Pipeline.Tests.Infra;
 using Pipeline.Tests.Hosting;
+using Pipeline.Tests.Infra;
+using Pipeline.Tests.InProcess;
 
 namespace Pipeline.Tests.Batch.Budgets;
 
-/// <summary>An instance of the app on a <see cref="RemoteStore"/>. Its caches never expire, and it has no background work.</summary>
-internal sealed class RemoteApp(RemoteStore store) : IAsyncDisposable
+/// <summary>An instance of the app on a <see cref="SimulatedStorage"/>. Its caches never expire, and it has no background work.</summary>
+internal sealed class RemoteApp(SimulatedStorage store) : IAsyncDisposable
 {
     private TestHost _host = null!;
 
-    public RemoteStore Store => store;
+    public SimulatedStorage Store => store;
 
     public StillClock Clock { get; } = new();
 
     public string OperatorKey => _host.Host.FunctionKey;
 
-    public static async Task<RemoteApp> StartAsync(RemoteStore store)
+    public static async Task<RemoteApp> StartAsync(SimulatedStorage? store = null)
     {
-        var app = new RemoteApp(store);
+        var app = new RemoteApp(store ?? new SimulatedStorage(TimeProvider.System, seed: 0));
         await app.StartHostAsync();
         return app;
     }
@@ -37,7 +38,8 @@ internal sealed class RemoteApp(RemoteStore store) : IAsyncDisposable
             (builder, configuration) =>
             {
                 builder.Services.Replace(ServiceDescriptor.Singleton<TimeProvider>(Clock));
-                builder.Services.Replace(ServiceDescriptor.Singleton<IObjectStore>(store));
+                var client = new DeferredCopyStore(new StorageClient(store, host: 0, default));
+                builder.Services.Replace(ServiceDescriptor.Singleton<IObjectStore>(client));
                 PipelineApp.Configure(builder, configuration);
             },
             """{ "version": "2.0", "extensions": { "http": { "routePrefix": "" } } }""",
@@ -75,12 +77,12 @@ internal sealed class RemoteApp(RemoteStore store) : IAsyncDisposable
     }
 
     /// <summary>The requests that a line makes.</summary>
-    public async Task<List<StoreRequest>> RequestsOfAsync(string line, string? key = null)
+    public async Task<List<StorageRequest>> RequestsOfAsync(string line, string? key = null)
     {
-        store.Take();
+        store.TakeRequests();
         await RunAsync(line, key);
         // The history of queries is written in batches, which no request waits for.
-        return store.Take().FindAll(request => !request.Path.StartsWith("queries/", StringComparison.Ordinal));
+        return store.TakeRequests().FindAll(request => !request.Path.StartsWith("queries/", StringComparison.Ordinal));
     }
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();

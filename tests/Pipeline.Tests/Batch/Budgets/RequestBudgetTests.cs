@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Pipeline.Storage;
+using Pipeline.Tests.InProcess;
 using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Budgets;
@@ -62,7 +63,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
 
     public async Task InitializeAsync()
     {
-        _app = await RemoteApp.StartAsync(new RemoteStore());
+        _app = await RemoteApp.StartAsync();
         await _app.RunAsync("create table t as select range::int id, 0 n from range(100)");
         await _app.RunAsync("create table names as select range::int id, 'n' || range as name from range(100)");
     }
@@ -77,7 +78,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
 
         await MeasureAsync(new("insert into keyed (n) values (#) returning id", 55));
         await MeasureAsync(new("insert into keyed values (1, #) on conflict (id) do update set n = excluded.n", 31));
-        foreach (var budget in (Budget[])[new("drop table t", 85), new("undrop table t", 97)])
+        foreach (var budget in (Budget[])[new("drop table t", 77), new("undrop table t", 100)])
         {
             var requests = await _app.RequestsOfAsync(budget.Line);
             output.WriteLine($"{requests.Count,5} requests: {budget.Line}");
@@ -113,11 +114,11 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
             Assert.DoesNotContain(requests.SelectMany(request => request.Listed), IsFileOfTable);
         }
 
-        _app.Store.Take();
+        _app.Store.TakeRequests();
         var (status, error) = await _app.SendAsync("from namse");
         Assert.Equal(HttpStatusCode.BadRequest, status);
         Assert.Contains("Did you mean", error, StringComparison.Ordinal);
-        AssertAtMost(30, new Budget("from namse", 30), _app.Store.Take());
+        AssertAtMost(30, new Budget("from namse", 30), _app.Store.TakeRequests());
     }
 
     [Fact]
@@ -171,19 +172,21 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
         Assert.Equal(HttpStatusCode.BadRequest, (await other.SendAsync("from names at (version => 0)")).Status);
     }
 
-    private static bool IsFileOfTable(string path) => DatasetFolders.IsTableFile(path);
+    // A dropped table's folder is listed for blobs that have arrived since, and still holds the files that UNDROP needs.
+    private static bool IsFileOfTable(ObjectInfo file) =>
+        DatasetFolders.IsTableFile(file.Path) && !file.Path.StartsWith("dropped_", StringComparison.Ordinal);
 
-    private static void AssertAtMost(int max, Budget budget, List<StoreRequest> requests) =>
+    private static void AssertAtMost(int max, Budget budget, List<StorageRequest> requests) =>
         Assert.True(requests.Count <= max, $"{budget.Line}: {requests.Count} requests, not {max}\n{string.Join('\n', requests.Take(99))}");
 
     // Runs a line until it is warm, and asserts its budget.
-    private async Task<List<StoreRequest>> MeasureAsync(Budget budget, string? key = null, Action? before = null)
+    private async Task<List<StorageRequest>> MeasureAsync(Budget budget, string? key = null, Action? before = null)
     {
         await RunAsync();
         await RunAsync();
         _app.Store.Latency = budget.InSequence is null ? TimeSpan.Zero : s_latency;
         var requests = await RunAsync();
-        for (var run = 1; run < MaxRuns && RemoteStore.InSequence(requests) > budget.InSequence; run++)
+        for (var run = 1; run < MaxRuns && StorageRequest.InSequence(requests) > budget.InSequence; run++)
         {
             // On a busy machine, the computation before a concurrent request can outlast the others.
             _app.Store.Latency += 2 * s_latency;
@@ -192,13 +195,13 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
 
         _app.Store.Latency = TimeSpan.Zero;
 
-        var inSequence = RemoteStore.InSequence(requests);
+        var inSequence = StorageRequest.InSequence(requests);
         output.WriteLine($"{requests.Count,5} requests{(budget.InSequence is null ? "" : $", {inSequence} in sequence")}: {budget.Line}");
         AssertAtMost(budget.Requests, budget, requests);
         Assert.False(inSequence > budget.InSequence, $"{budget.Line}: {inSequence} in sequence\n{string.Join('\n', requests)}");
         return requests;
 
-        Task<List<StoreRequest>> RunAsync()
+        Task<List<StorageRequest>> RunAsync()
         {
             before?.Invoke();
             return _app.RequestsOfAsync(budget.Line.Replace("#", $"{++_number}", StringComparison.Ordinal), key);
@@ -212,7 +215,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
         await _app.RunAsync($"create table {name} as select 1 as n");
         await _app.RunAsync("GET datasets");
         var requests = await _app.RequestsOfAsync($"drop table {name}");
-        Assert.DoesNotContain(requests.SelectMany(request => request.Listed), path => IsFileOfTable(path) && !path.Contains(name));
+        Assert.DoesNotContain(requests.SelectMany(request => request.Listed), file => IsFileOfTable(file) && !file.Path.Contains(name));
         output.WriteLine($"{requests.Count,5} requests: drop table");
         return requests.Count;
     }

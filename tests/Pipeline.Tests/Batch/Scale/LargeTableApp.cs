@@ -25,7 +25,7 @@ public sealed partial class LargeTableApp : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        App = await RemoteApp.StartAsync(new RemoteStore());
+        App = await RemoteApp.StartAsync();
         await App.RunAsync($"create table t partitioned by (p) as {s_rows}");
         await App.RunAsync("create view late as select id, note from t where n % 100 = 7");
         Duck = DuckDbSession.Open();
@@ -68,7 +68,7 @@ public sealed partial class LargeTableApp : IAsyncLifetime
     private void ClearRequests()
     {
         App.Get<FooterReader>().Chunks.Evict("");
-        App.Store.Take();
+        App.Store.TakeRequests();
     }
 
     private async Task<QueryRows> RowsOfAsync(string body, string sql)
@@ -85,7 +85,7 @@ public sealed partial class LargeTableApp : IAsyncLifetime
     [GeneratedRegex(@"(?<=\d)T(?=\d\d:)")]
     private static partial Regex IsoSeparator();
 
-    private int FilesRead() => App.Store.Take().Select(request => request.Path)
+    private int FilesRead() => App.Store.TakeRequests().Select(request => request.Path)
         .Where(path => path.StartsWith("datasets/", StringComparison.Ordinal) && path.EndsWith(".parquet", StringComparison.Ordinal))
         .Distinct().Count();
 }

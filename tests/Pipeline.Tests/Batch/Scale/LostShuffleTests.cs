@@ -1,12 +1,13 @@
 using Pipeline.Batch;
 using Pipeline.Jobs;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch.Scale;
 
 /// <summary>Shuffle output that is lost after some tasks have read it.</summary>
 public sealed class LostShuffleTests : IDisposable
 {
-    private readonly BatchBed _bed = new(over: inner => new CountingStore(inner));
+    private readonly BatchBed _bed = new(over: inner => FaultyStore.Remote(inner));
 
     public LostShuffleTests()
     {

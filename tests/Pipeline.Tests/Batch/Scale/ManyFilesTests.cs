@@ -19,7 +19,7 @@ public sealed class ManyFilesTests : IDisposable
     private readonly HashSet<string> _read = [];
 
     public ManyFilesTests() => _bed = new BatchBed(
-        over: inner => new CountingStore(new FaultyStore(inner) { Before = RecordAsync }),
+        over: inner => FaultyStore.Remote(new FaultyStore(inner) { Before = RecordAsync }),
         settings: new() { ["PipelineTaskDisk"] = "8MB" });
 
     public void Dispose() => _bed.Dispose();

@@ -29,7 +29,7 @@ internal sealed class SmallInstance : IDisposable
     {
         _disk = new ProcessFolder(_temp.Path);
         _bed = new BatchBed(
-            over: inner => new FaultyStore(new CountingStore(inner)) { Before = BeforeAsync },
+            over: inner => new FaultyStore(FaultyStore.Remote(inner)) { Before = BeforeAsync },
             settings: new() { ["PipelineTaskDisk"] = $"{DiskBytes >> 10}KB" }, configure: configure);
         _bed.Get<BatchPlanner>().MaxDirectPartitions = 16;
     }

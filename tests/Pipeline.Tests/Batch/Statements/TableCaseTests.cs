@@ -176,7 +176,7 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Resolve_OfTheExactNameOfACachedTable_ListsNothing()
     {
-        var store = new CountingStore(_store);
+        var store = FaultyStore.Remote(_store);
         using var log = new DeltaLog(store, TimeProvider.System);
         await log.FindAsync("sales", default);
         store.Take();

@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
+using Pipeline.Uploads;
 
 namespace Pipeline.Tests.Commits;
 
@@ -30,6 +33,8 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     /// <summary>Whether a job may fail after its commit, because its activity is repeated when its table has gone.</summary>
     public bool MayRepeatActivities { get; set; }
 
+    private IEnumerable<Step> UncheckedSteps => _unchecked.SelectMany(one => one.Statements).Select(statement => statement.Step);
+
     public static async Task<History> StartAsync(TestCluster cluster, string title)
     {
         await cluster.AddUserAsync(Auditor, "analyst");
@@ -53,8 +58,8 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     public void Note(string line) => _trace.Enqueue(line);
 
     /// <summary>Whether the model expects a workload to succeed now.</summary>
-    public bool Fits(Workload workload) => _possible.TrueForAll(start =>
-        workload.Steps.Aggregate((ModelState?)start, (state, step) => state is null ? null : step.Plan(state)?.Invoke(state)) is not null);
+    public bool Fits(Workload workload) => _possible.TrueForAll(start => workload.AllSteps
+        .Aggregate((ModelState?)start, (state, step) => state is null ? null : step.Plan(state)?.Invoke(state)) is not null);
 
     /// <summary>Runs a workload that nothing disturbs, so that it must succeed.</summary>
     public async Task RunAloneAsync(Workload workload)
@@ -64,13 +69,21 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     }
 
     /// <summary>Runs a workload, and returns whether all of it has succeeded.</summary>
-    public async Task<bool> RunAsync(Workload workload)
+    public async Task<bool> RunAsync(Workload workload) =>
+        await RunStepsAsync(workload) && (workload.Then is null || await RunAsync(workload.Then));
+
+    private async Task<bool> RunStepsAsync(Workload workload)
     {
         var session = new ClusterSession(cluster);
         if (workload.End is { } end) return await RunTransactionAsync(session, workload.Steps, end);
         foreach (var step in workload.Steps)
         {
-            var call = await CallAsync(session, step.Sql);
+            var call = step switch
+            {
+                RequestStep request => await CallAsync(step.Sql, () => request.SendAsync(session)),
+                BlobStep blob => await CallAsync(step.Sql, () => CopyAsync(blob)) with { End = long.MaxValue },
+                _ => await CallAsync(session, step.Sql),
+            };
             if (call.Reply is Reply.Done || step is not QueryStep) _unchecked.Enqueue(new ObservedTransaction([(step, call)], call));
             if (call.Reply is not Reply.Done) return false;
         }
@@ -82,6 +95,7 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     public async Task CheckAsync()
     {
         await cluster.SettleAsync();
+        foreach (var blob in UncheckedSteps.OfType<BlobStep>()) await LoadAsync(blob);
         MayRepeatActivities = false;
         Explain();
         foreach (var name in Names.All)
@@ -128,10 +142,27 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
         return isComplete && last.Reply is Reply.Done;
     }
 
-    private async Task<Call> CallAsync(ClusterSession session, string sql)
+    private async Task<Reply> CopyAsync(BlobStep blob)
+    {
+        using var duck = new DuckDb();
+        var file = Path.Combine(cluster.Lake, Path.GetFileName(blob.Path));
+        duck.Write(blob.Query, file);
+        await using (var content = File.OpenRead(file))
+            await cluster.Storage.Objects.WriteAsync(DatasetFolders.Container, blob.Path, content, WriteCondition.None, default);
+        // If this load fails, the sweep repeats it.
+        await LoadAsync(blob).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return new Reply.Done();
+    }
+
+    private async Task LoadAsync(BlobStep blob) =>
+        await ActivatorUtilities.CreateInstance<ArrivalLoader>(cluster.AnyHost().Services).CommitAsync(blob.Path.Split('/')[0], default);
+
+    private Task<Call> CallAsync(ClusterSession session, string sql) => CallAsync(sql, () => session.TryAsync(sql));
+
+    private async Task<Call> CallAsync(string sql, Func<Task<Reply>> send)
     {
         var start = Interlocked.Increment(ref _events);
-        var reply = await session.TryAsync(sql);
+        var reply = await send();
         var end = Interlocked.Increment(ref _events);
         Note($"{start}-{end} {sql}: {reply}");
         if (MayRepeatActivities && reply is Reply.Failed failed && sql != "commit") reply = new Reply.Unknown(failed.Message);
@@ -140,7 +171,10 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
 
     private void Explain()
     {
-        var after = _possible.SelectMany(state => Serializations.Of(state, _unchecked)).DistinctBy(state => $"{state}").ToList();
+        var hasDrop = UncheckedSteps.Any(step => step.Sql.StartsWith("drop table", StringComparison.Ordinal));
+        var observed = _unchecked.Select(one => hasDrop && one.Statements is [(BlobStep, _)]
+            ? one with { Commit = one.Commit with { Reply = new Reply.Unknown("It may have gone with its folder.") } } : one);
+        var after = _possible.SelectMany(state => Serializations.Of(state, observed)).DistinctBy(state => $"{state}").ToList();
         Require(after.Count > 0, "No order of the last statements explains their replies.");
         _possible = after;
         _unchecked.Clear();

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Pipeline.Tests.InProcess;
 
 namespace Pipeline.Tests.Commits;
 
@@ -9,6 +10,14 @@ internal record Step(string Sql, Func<ModelState, Effect?> Plan);
 
 /// <summary>A query, with its rows in a state.</summary>
 internal sealed record QueryStep(string Sql, Func<ModelState, string?> Rows) : Step(Sql, seen => Rows(seen) is null ? null : now => now);
+
+/// <summary>A change that is no SQL. Its text describes it.</summary>
+internal sealed record RequestStep(string Text, Effect Effect, Func<ClusterSession, Task<Reply>> SendAsync) : Step(Text, _ => Effect);
+
+/// <summary>
+/// A blob that is copied into a table's folder. It is loaded at any later time, unless a DROP deletes it with the folder.
+/// </summary>
+internal sealed record BlobStep(string Path, string Query, Effect Effect) : Step($"copy the blob {Path}", _ => Effect);
 
 /// <summary>Makes steps. Each new row has an id of its own, and that of a closed row starts with <see cref="Secret"/>.</summary>
 /// <param name="lake">The folder of the connection <c>lake</c>.</param>
@@ -122,6 +131,27 @@ internal sealed class Steps(string lake)
         File.WriteAllText(Path.Combine(lake, $"{id}.csv"), $"id,n\n{id},0\n");
         return Atomic($"copy into {name} from 'lake:{id}.csv'", now => now.Change(name, rows => rows.SetItem(id, 0)));
     }
+
+    public Step Upload(string name)
+    {
+        var number = NextNumber();
+        var upload = $"?upload={number:D12}";
+        return new RequestStep($"upload r{number} to {name}", now => Deliver(now, name, number), async session =>
+            await session.SendAsync(HttpMethod.Put, $"datasets/{name}/files/{number}.csv{upload}", $"id,n\nr{number},0\n") is var sent
+                and not Reply.Done ? sent : await session.SendAsync(HttpMethod.Post, $"datasets/{name}/complete{upload}"));
+    }
+
+    public Step CopyBlob(string name)
+    {
+        var number = NextNumber();
+        return new BlobStep($"{name}/{number}.parquet", $"select 'r{number}' as id, 0 as n", now => Deliver(now, name, number));
+    }
+
+    public static Step Compact(string name) => new RequestStep(
+        $"compact {name}", now => now[name] is null ? null : now, session => session.CompactAsync(name));
+
+    private static ModelState? Deliver(ModelState now, string name, int number) =>
+        (now.Create(name, new ModelTable(number, s_noRows)) ?? now).Change(name, rows => rows.SetItem($"r{number}", 0));
 
     // Nothing may come between what it reads and its commit.
     private static Step Atomic(string sql, Effect effect) => new(sql, _ => effect);

@@ -5,6 +5,11 @@ internal sealed record Workload(params Step[] Steps)
 {
     /// <summary>The statement that ends its transaction; null if each step commits by itself.</summary>
     public string? End { get; init; }
+
+    /// <summary>What the session does afterwards; null for nothing.</summary>
+    public Workload? Then { get; init; }
+
+    public IEnumerable<Step> AllSteps => Steps.Concat(Then?.AllSteps ?? []);
 }
 
 /// <summary>The names that a workload uses. At first, A and B are tables, and C is free.</summary>
@@ -24,6 +29,12 @@ internal static class Workloads
             ["insert"] = (s, n) => new(s.Insert(n.A)),
             ["insert from"] = (s, n) => new(s.InsertFrom(n.B, n.A)),
             ["load"] = (s, n) => new(s.Load(n.A)),
+            ["upload"] = (s, n) => new(s.Upload(n.A)),
+            ["blob"] = (s, n) => new(s.CopyBlob(n.A)),
+            ["dbt"] = (s, n) => Transaction(s.Copy($"{n.A}_tmp", n.B), Steps.Rename(n.A, n.C), Steps.Rename($"{n.A}_tmp", n.A)) with
+            {
+                Then = new(Steps.Drop(n.C), Steps.Undrop(n.C)),
+            },
             ["update"] = (_, n) => new(Steps.Update(n.A)),
             ["delete"] = (_, n) => new(Steps.Delete(n.A)),
             ["merge"] = (_, n) => new(Steps.Merge(n.A)),
@@ -52,6 +63,9 @@ internal static class Workloads
     public static IReadOnlyList<Func<Steps, Names, Workload>> Others { get; } =
     [
         (_, n) => new(Steps.DropView(n.View)),
+        (s, n) => new(s.Insert(n.A), Steps.Compact(n.A)),
+        (_, n) => new(Steps.Neutral($"alter table {n.A} alter n type bigint", n.A)),
+        (_, n) => new(Steps.Neutral($"alter table {n.A} cluster by (id)", n.A), Steps.Neutral($"optimize {n.A}", n.A)),
         (s, n) => Transaction(s.Insert(n.A), Steps.Materialize(n.Materialized, n.A)),
         (s, n) => Transaction(s.Copy(n.C, n.B), Steps.Neutral($"grant select on {n.C} to {History.Auditor}")),
         (_, n) => Transaction(Steps.DefineView(n.View, n.B)),

@@ -14,7 +14,7 @@ internal sealed class GrowingDataset : IDisposable
 
     /// <param name="isRemote">Whether tasks must fetch files, as from an account.</param>
     public GrowingDataset(bool isRemote = false) =>
-        Bed = new BatchBed(over: store => Store = new FaultyStore(isRemote ? new CountingStore(store) : store));
+        Bed = new BatchBed(over: store => Store = isRemote ? FaultyStore.Remote(store) : new FaultyStore(store));
 
     /// <summary>The size of files for compactions and OPTIMIZE.</summary>
     public long TargetBytes

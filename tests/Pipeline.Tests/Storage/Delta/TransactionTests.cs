@@ -175,7 +175,7 @@ public sealed class TransactionTests : IDisposable
         await StageAsync(bed, id, job => AppendAsync(bed, "a", undone = job, 2));
         await bed.Tables.Transactions.RollBackToAsync(await FindAsync(bed, id), "s", default);
 
-        await Assert.ThrowsAsync<StorageException>(() => RunAsync(undone, job => AppendAsync(bed, "a", job, 2)));
+        await Assert.ThrowsAsync<StorageException>(() => RunAsync(id, undone, job => AppendAsync(bed, "a", job, 2)));
         await CommitAsync(bed, id);
 
         Assert.Equal(1, await CountAsync(bed, "a"));
@@ -247,17 +247,18 @@ public sealed class TransactionTests : IDisposable
         return error is not null;
     }
 
-    private static async Task RunAsync(string job, Func<string, Task> statement)
+    private static async Task RunAsync(string id, string job, Func<string, Task> statement)
     {
         DataFlow.EnterJob(job);
+        TransactionScope.EnterJob(job, new JobTransaction(id, Stages: true));
         await statement(job);
     }
 
     private async Task StageAsync(DatasetBed bed, string id, Func<string, Task> statement)
     {
-        var job = JobId.New(_time.GetUtcNow()) + TransactionScope.JobSuffix(id, stages: true);
+        var job = JobId.New(_time.GetUtcNow());
         await bed.Tables.Transactions.StartJobAsync(await FindAsync(bed, id), job, default);
-        await RunAsync(job, statement);
+        await RunAsync(id, job, statement);
     }
 
     // The view v exists before the transaction.

@@ -1,7 +1,6 @@
 using System.Text;
 using Pipeline.Storage;
 using Pipeline.Streams;
-using Pipeline.Tests.Batch;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Sinks;
 
@@ -303,8 +302,8 @@ public sealed class PartitionOwnershipTests
     [Fact]
     public async Task StorageRequests_PerCommitAndWhenIdle_DoNotGrowWithLeases()
     {
-        CountingStore store = null!;
-        await using var cluster = new StreamCluster(over: inner => store = new CountingStore(inner));
+        FaultyStore store = null!;
+        await using var cluster = new StreamCluster(over: inner => store = FaultyStore.Remote(inner));
         var hub = cluster.Add();
         await cluster.Api.PutAsync("ids", StreamBed.Spec(Ids));
         await TradeAsync(cluster, hub, 0);

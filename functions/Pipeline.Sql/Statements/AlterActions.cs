@@ -1,6 +1,4 @@
-using Pipeline.Sql;
-
-namespace Pipeline.Gateway;
+namespace Pipeline.Sql;
 
 /// <summary>Splits an ALTER TABLE into a statement for each of its actions. Staged together, they commit as one version.</summary>
 internal static class AlterActions
