@@ -27,7 +27,7 @@ internal sealed record TransactionStep(ScriptBlock Block, string? Control = null
     }
 
     /// <summary>What messages call a step of any kind.</summary>
-    public static string TitleOf(string name) => Parse(name)?.Statement ?? name;
+    public static string TitleOf(string name) => ReleasedTransactionStep.Parse(name)?.Statement ?? name;
 
     /// <summary>The steps of a resumed workflow, where those of a transaction that has not ended run again.</summary>
     public static async Task<List<StepShape>> WithoutUndoneAsync(IObjectStore store, List<StepShape> steps, CancellationToken ct)
