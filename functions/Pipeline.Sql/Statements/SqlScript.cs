@@ -116,6 +116,7 @@ internal static class SqlScript
     // Several changes of columns in one ALTER are a transaction, unless they turn out to be part of another.
     private static void Add(ScriptStatement next, List<ScriptStatement> statements)
     {
+        SqlNesting.EnsureStack();
         try
         {
             StatementParser.Parse(next.Text);

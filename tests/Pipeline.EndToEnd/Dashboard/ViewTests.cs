@@ -217,9 +217,15 @@ public sealed class ViewTests(DashboardSite site)
     // All that the browser holds for the page, whether it is shown or not.
     private static async Task<double> ElementsAsync(ICDPSession browser)
     {
-        await browser.SendAsync("HeapProfiler.collectGarbage");
-        var metrics = (await browser.SendAsync("Performance.getMetrics"))!.Value.GetProperty("metrics");
-        return metrics.EnumerateArray().First(metric => metric.GetProperty("name").GetString() == "Nodes").GetProperty("value").GetDouble();
+        // If the page draws between a collection and its count, that has a second copy of the page.
+        return Math.Min(await CountAsync(), Math.Min(await CountAsync(), await CountAsync()));
+
+        async Task<double> CountAsync()
+        {
+            await browser.SendAsync("HeapProfiler.collectGarbage");
+            var metrics = (await browser.SendAsync("Performance.getMetrics"))!.Value.GetProperty("metrics").EnumerateArray();
+            return metrics.First(metric => metric.GetProperty("name").GetString() == "Nodes").GetProperty("value").GetDouble();
+        }
     }
 
     private static ILocator Row(DashboardPage tab, string text) => tab.Page.Locator("tbody tr", new PageLocatorOptions { HasText = text }).First;
