@@ -34,8 +34,14 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     public Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, CancellationToken ct) => ListAsync(session, only: null, ct);
 
     /// <summary>The same, or only the one of a name.</summary>
-    public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, string? only, CancellationToken ct) =>
-        s_isDescribing.Value ? [] : await new CatalogReader(datasets.ForStatement(), queries, jobs).ReadAsync(session, only, ct);
+    public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, string? only, CancellationToken ct)
+    {
+        if (s_isDescribing.Value) return [];
+        var catalog = datasets.ForStatement();
+        var reader = new CatalogReader(catalog, queries, jobs);
+        return only is not null ? await reader.ReadAsync(session, only, ct)
+            : await LakeListing.ReportAsync(catalog.Store, catalog.Relations, () => reader.ReadAsync(session, null, ct), ct);
+    }
 
     private async Task<IReadOnlyList<CatalogTable>> ReadAsync(SqlSession session, string? only, CancellationToken ct)
     {

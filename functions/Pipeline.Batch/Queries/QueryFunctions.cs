@@ -102,7 +102,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     {
         var known = QuerySpec.TryClassify(input.Sql) switch
         {
-            ShowTables => await TablesAsync(catalog, ct),
+            ShowTables => await LakeListing.ReportAsync(catalog.Store, catalog.Relations, () => TablesAsync(catalog, ct), ct),
             ExplainStatement explain => Lines(await jobs.PlanAsync(await SpecAsync(catalog, input with { Sql = explain.Sql }, ct), ct)),
             _ => null,
         };

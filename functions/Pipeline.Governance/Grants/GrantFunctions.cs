@@ -64,7 +64,9 @@ public sealed partial class GrantFunctions(DatasetCatalog datasets, IServiceProv
         }
 
         var distinct = users.DistinctBy(one => IdentityFunctions.NameOf(one.User));
-        return Responses.Ok(await new EffectivePrivileges(check).ListAsync(distinct, datasets.Schemas, cancellationToken));
+        return Responses.Ok(await LakeListing.ReportAsync(
+            datasets.Store, check.Graph.Relations,
+            () => new EffectivePrivileges(check).ListAsync(distinct, datasets.Schemas, cancellationToken), cancellationToken));
     }
 
     /// <summary>Grants or revokes a privilege, or sets an owner. The caller needs ALL on the object.</summary>

@@ -24,6 +24,9 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     {
         if (!fresh && _kept.TryGet(subject, out var kept) && time.GetElapsedTime(kept.At) < KeptFor)
             return kept.Found;
+        if (!fresh && subject.Split('/', 2) is [DatasetFolders.Container, var dataset]
+            && LakeListing.Of(dataset)?.ContainsKey($"{dataset}/{ResidencyPolicy.FileName}") == false)
+            return PolicyFinding.None;
         // The moment before the look: what is written during it may have been missed.
         var (at, changes) = (time.GetTimestamp(), Volatile.Read(ref _changes));
         var found = await ReadAsync(subject, cancellationToken);

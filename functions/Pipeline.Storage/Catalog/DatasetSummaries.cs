@@ -87,8 +87,8 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
         }
 
         var finding = _relations.FindOrUnreadableAsync(name, ct);
-        var marker = _store.FindAsync(DatasetFolders.Container, SuccessMarkerOf(name), ct);
-        var unloaded = _store.FindAsync(DatasetFolders.Container, UnloadedList.PathOf(name), ct);
+        var marker = LakeListing.FindAsync(_store, SuccessMarkerOf(name), ct);
+        var unloaded = LakeListing.FindAsync(_store, UnloadedList.PathOf(name), ct);
         await Task.WhenAll(finding, marker, unloaded);
         var relation = await finding;
         var isDefinition = relation.Table is null && (await _relations.ProbeAsync(name, ct)).ViewFile is not null;
@@ -105,7 +105,7 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
             return new DatasetSummary(name, dataset, await unloaded is not null);
         }
 
-        var files = _store.ListAsync(DatasetFolders.Container, $"{name}/", ct);
+        var files = LakeListing.ListAsync(_store, name, ct);
         if (relation is PlainFolder) files = files.Where(file => !DeltaPath.IsInLogFolder(file.Path));
         var (summary, isFiltered) = await ScanAsync(name, files);
         return summary.Dataset is { } listed && isFiltered ? summary with { Dataset = await CountAsync(listed, ct) } : summary;

@@ -188,6 +188,8 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     private async Task<RelationProbe> ProbeUncachedAsync(string name, CancellationToken ct)
     {
+        if (LakeListing.Of(name) is { } listed && !listed.Keys.Any(DeltaPath.IsInLogFolder))
+            return new RelationProbe(HasLog: false, listed.GetValueOrDefault(ViewFiles.PathOf(name)), HasObjects: true);
         var vacant = log.VacantNames.TryGet(name, out _) ? await RelationProbe.ReadVacantAsync(store, name, ct) : null;
         var probe = vacant ?? await RelationProbe.ReadAsync(store, name, ct);
         if (probe.LogStart > 0) log.VacantNames.AddOrUpdate(name, true);
@@ -211,6 +213,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
         return last is null && probe.HasObjects ? new PlainFolder(name) : new MissingRelation(name);
     }
 
-    private async Task<bool> HasDataFilesAsync(string name, CancellationToken ct) =>
-        await store.ListAsync(DatasetFolders.Container, $"{name}/", ct).AnyAsync(file => DatasetFolders.IsDataFile(file.Path), ct);
+    /// <summary>Whether a folder has Parquet files that count without a log.</summary>
+    public async Task<bool> HasDataFilesAsync(string name, CancellationToken ct) =>
+        await LakeListing.ListAsync(store, name, ct).AnyAsync(file => DatasetFolders.IsDataFile(file.Path), ct);
 }

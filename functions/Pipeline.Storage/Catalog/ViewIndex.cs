@@ -25,8 +25,12 @@ internal sealed class ViewIndex(IObjectStore store)
         var markers = await listing;
         var unknown = (await names).FindAll(name => markers.Contains(ViewMarker(name)) || !markers.Contains(TableMarker(name)));
         var found = await Concurrent.SelectAsync(unknown, name => relations.FindOrUnreadableAsync(name, ct), ct);
-        var unmarked = found.OfType<DeltaTable>().Where(table => !markers.Contains(TableMarker(table.Name)));
-        await Concurrent.ForEachAsync(unmarked, table => AddTableAsync(table.Name, ct), ct);
+        await Concurrent.ForEachAsync(found.Where(one => !markers.Contains(TableMarker(one.Name))), async relation =>
+        {
+            // The folder of a view that is being copied has no files that count without a log.
+            if (relation is DeltaTable || (relation is PlainFolder && await relations.HasDataFilesAsync(relation.Name, ct)))
+                await AddTableAsync(relation.Name, ct);
+        }, ct);
         return [.. found.Where(relation => relation.View is not null)];
     }
 

@@ -53,6 +53,10 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
     public async Task<LogProbe?> ProbeAsync(string dataset, CancellationToken ct)
     {
         if (!_cache.TryGetValue(dataset, out Known? known)) return null;
+        if (LakeListing.Of(dataset) is { } listed && !listed.ContainsKey(DeltaPath.Commit(dataset, known!.Snapshot.Entry + 1))
+            && listed.GetValueOrDefault(DeltaPath.Commit(dataset, known.Snapshot.Entry))?.ETag == known.ETag
+            && new LogProbe(known.Snapshot, known.ETag, Next: null) is { Version: not null } current)
+            return current;
         var last = FindEntryAsync(dataset, known!.Snapshot.Entry, ct);
         var next = FindEntryAsync(dataset, known.Snapshot.Entry + 1, ct);
         await Task.WhenAll(last, next);

@@ -34,7 +34,9 @@ internal sealed class AudienceChanges(Audiences before, Audiences after)
     public async Task AddDependentsAsync(IEnumerable<string> changed, IObjectStore store, CancellationToken ct)
     {
         var objects = changed.ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var datasets = (await after.Check.Graph.Relations.ListAsync("", ct)).Where(one => !SchemaNames.IsTemporary(one.Name));
+        var relations = after.Check.Graph.Relations;
+        var all = await LakeListing.ReportAsync(store, relations, () => relations.ListAsync("", ct), ct);
+        var datasets = all.Where(one => !SchemaNames.IsTemporary(one.Name));
         var models = await store.ListFoldersAsync("models", "", ct);
         foreach (var subject in datasets.Select(one => DataUse.Dataset(one.Name)).Concat(models.Select(DataUse.Model)))
         {

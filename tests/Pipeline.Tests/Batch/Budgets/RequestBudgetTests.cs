@@ -53,9 +53,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     [
         new("GET datasets", Requests: 4, InSequence: 3),
         new("GET datasets?details=1", 4, 3),
-        new("GET catalog", 4),
         new("GET lineage", 4),
-        new("show tables", 4),
     ];
 
     private RemoteApp _app = null!;
@@ -98,6 +96,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
         var small = new List<int>();
         foreach (var budget in s_ofOneTable) small.Add((await MeasureAsync(budget)).Count);
         foreach (var budget in s_ofAllTables) await _app.RunAsync(budget.Line);
+        await DropAsync(); // The first one finds that the uploaded dataset is no view.
         var dropInSmall = await DropAsync();
 
         await AddTablesAsync();
@@ -119,6 +118,50 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
         Assert.Equal(HttpStatusCode.BadRequest, status);
         Assert.Contains("Did you mean", error, StringComparison.Ordinal);
         AssertAtMost(30, new Budget("from namse", 30), _app.Store.TakeRequests());
+    }
+
+    [Fact]
+    public async Task ReportsOnAllTablesAndDrop_WithMoreTablesAndUploads_MakeTheSameRequestsAndStayCurrent()
+    {
+        var analyst = await _app.AddUserAsync("analyst", "analyst");
+        var file = await _app.Store.Objects.ListAsync(DatasetFolders.Container, "names/", default).FirstAsync(IsParquet);
+        var rows = await _app.Store.Objects.ReadAllAsync(file.Container, file.Path, default);
+
+        // The function has_table_privilege reads the catalog and the privileges.
+        (string Line, string? Key)[] reports =
+        [
+            ("grant select on names to analyst", null), ("show tables", null), ("show tables", analyst), ("GET privileges", analyst),
+        ];
+        await AddTablesAsync(40);
+        var ofCatalog = await CountAsync(("GET catalog", analyst));
+        await AddTablesAsync(80);
+        Assert.Equal(ofCatalog, await CountAsync(("GET catalog", analyst)));
+        var few = await CountAsync(reports);
+        await AddTablesAsync(120);
+        for (var i = 0; i < 40; i++) await WriteAsync($"upload{i}/a.parquet", rows);
+        Assert.Equal(few, await CountAsync(reports));
+
+        await DropAsync();
+        await _app.RunAsync("create table last (n int)");
+        Assert.DoesNotContain(await _app.RequestsOfAsync("drop table last"), request => request.Path.Contains("/upload"));
+
+        await using var other = await RemoteApp.StartAsync(_app.Store);
+        await other.RunAsync("insert into t values (-1, 0)");
+        await other.RunAsync("drop table upload0");
+        var shown = await _app.RunAsync("show tables");
+        Assert.Contains("[\"t\",2,", shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("upload0", shown, StringComparison.Ordinal);
+
+        static bool IsParquet(ObjectInfo one) => one.Path.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal);
+
+        // Each comes after a pause in which the cached policies expire.
+        async Task<List<int>> CountAsync(params (string Line, string? Key)[] lines)
+        {
+            var counts = new List<int>();
+            foreach (var (line, key) in lines)
+                counts.Add((await MeasureAsync(new Budget(line, 45), key, () => _app.Clock.Advance(UserStore.KeptFor))).Count);
+            return counts;
+        }
     }
 
     [Fact]
@@ -221,14 +264,14 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     }
 
     // Copies a table as its commit would have stored it.
-    private async Task AddTablesAsync()
+    private async Task AddTablesAsync(int count = Tables)
     {
         var objects = _app.Store.Objects;
-        for (var i = 0; i < Tables; i++) await new ViewIndex(objects).AddTableAsync($"t{i}", default);
+        for (var i = 0; i < count; i++) await new ViewIndex(objects).AddTableAsync($"t{i}", default);
         foreach (var file in await objects.ListAsync(DatasetFolders.Container, "names/", default).ToListAsync())
         {
             var content = await objects.ReadAllAsync(file.Container, file.Path, default);
-            for (var i = 0; i < Tables; i++) await WriteAsync($"t{i}/{file.Path["names/".Length..]}", content);
+            for (var i = 0; i < count; i++) await WriteAsync($"t{i}/{file.Path["names/".Length..]}", content);
         }
     }
 
