@@ -31,9 +31,11 @@ internal sealed class BucketedWindows(Distributor distributor, IReadOnlyList<Win
 
     private PlanColumn BucketRows => Total("count(*)");
 
-    private string RowsBefore => $"coalesce({Before("sum", BucketRows)}, 0)";
+    private PlanColumn RowsBefore => AddUp(BucketRows, EarlierBuckets);
 
-    private PlanColumn PartitionRows => Overall("sum", BucketRows);
+    private PlanColumn PartitionRows => AddUp(BucketRows, "");
+
+    private string EarlierBuckets => $"ORDER BY {_keys[^1].Column} ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING";
 
     private PlanColumn PeerGroups => Total($"count(DISTINCT row({string.Join(", ", _window.Orders.Select(order => order.Value))}))");
 
@@ -79,8 +81,7 @@ internal sealed class BucketedWindows(Distributor distributor, IReadOnlyList<Win
     {
         "row_number" => $"{RowsBefore} + {LocalRow}",
         "rank" => Rank(),
-        "dense_rank" or "rank_dense" =>
-            $"coalesce({Before("sum", PeerGroups)}, 0) + {Local("dense_rank()", _window.Orders)}",
+        "dense_rank" or "rank_dense" => $"{AddUp(PeerGroups, EarlierBuckets)} + {Local("dense_rank()", _window.Orders)}",
         "percent_rank" => $"CASE WHEN {PartitionRows} > 1 THEN ({Rank()} - 1) / ({PartitionRows} - 1) ELSE 0 END",
         "cume_dist" => $"({RowsBefore} + {Local("count(*)", _window.Orders)}) / {PartitionRows}",
         "ntile" => Tile(SqlText.Number(call.Tiles!.Value)),
@@ -133,8 +134,11 @@ internal sealed class BucketedWindows(Distributor distributor, IReadOnlyList<Win
 
     private PlanColumn Total(string aggregate) => Define(_totals, aggregate);
 
-    private PlanColumn Before(string merge, PlanColumn total) =>
-        Define(_carried, Over($"{merge}({total})", $"ORDER BY {_keys[^1].Column} ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING"));
+    // A sum is a HUGEINT, whose arithmetic would take longer than the window itself.
+    private PlanColumn AddUp(PlanColumn count, string frame) =>
+        Define(_carried, $"CAST(coalesce({Over($"sum({count})", frame)}, 0) AS BIGINT)");
+
+    private PlanColumn Before(string merge, PlanColumn total) => Define(_carried, Over($"{merge}({total})", EarlierBuckets));
 
     private PlanColumn Overall(string merge, PlanColumn total) => Define(_carried, Over($"{merge}({total})", ""));
 
