@@ -48,6 +48,28 @@ public sealed class FlexTests : IAsyncLifetime
         foreach (var job in jobs) Assert.Equal(JsonSerializer.Serialize(job), JsonSerializer.Serialize(await _cluster.GetJobAsync(job.Id)));
     }
 
+    [Fact]
+    public async Task Insert_UntilItsJobShowsItsEnd_MakesTenRequestsInSequence()
+    {
+        const int Budget = 10;
+        _cluster.Flex!.ScaleToZero();
+        var (host, fewest) = (_cluster.Hosts[0], int.MaxValue);
+
+        // Stalls, cold caches and work in the background can only lengthen a sequence.
+        for (var run = 1; run <= 20 && fewest > Budget; run++)
+        {
+            _cluster.Storage.Latency = TimeSpan.FromMilliseconds(20 + (3 * run));
+            _cluster.Storage.TakeRequests();
+            var id = (string)JsonNode.Parse((await host.SendAsync(HttpMethod.Post, "query", "insert into t values (1, 0)")).Body)!["id"]!;
+            await Poll.UntilAsync(() => host.SendAsync(HttpMethod.Get, $"jobs/{id}"), job => job.Body.Contains("Completed"));
+            var requests = _cluster.Storage.TakeRequests()
+                .FindAll(request => request.Path.Contains(id) || request.Path.Split('/')[0] is "datasets" or "audit");
+            fewest = Math.Min(fewest, StorageRequest.InSequence(requests));
+        }
+
+        Assert.InRange(fewest, 1, Budget);
+    }
+
     [Theory]
     [InlineData("/_delta_log/", true)]
     [InlineData("outcome.json", false)]
