@@ -6,6 +6,7 @@ using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Grid.Api;
 using Pipeline.Tests.Storage;
+using Pipeline.Uploads;
 
 namespace Pipeline.Tests.InProcess;
 
@@ -36,8 +37,8 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
             "kind": "simulation", "program": "shallow-water", "parameters": { "case": 5, "rows": 16, "columns": 32 }, "ranks": 2,
             "hosts": 2, "steps": 20, "checkpoints": { "steps": 5 }, "outputs": { "every": 10 }
             """,
-        ["scoring"] = """ "kind": "scoring", "model": "base", "dataset": "points", "output": "NAME" """,
-        ["evaluation"] = """ "kind": "evaluation", "models": ["base"], "dataset": "points" """,
+        ["scoring"] = """ "kind": "scoring", "model": "scoring-base", "dataset": "points", "output": "NAME" """,
+        ["evaluation"] = """ "kind": "evaluation", "models": ["evaluation-base"], "dataset": "points" """,
         ["import"] = """ "kind": "import", "dataset": "NAME" """,
         ["command"] = """ "kind": "command", "command": ["sh", "-c", "echo done"], "each": { "count": 3 } """,
         ["grid"] = """
@@ -57,7 +58,7 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
     public async Task Job_WhoseHostIsKilled_HasTheSameResult(string kind)
     {
         await _session.RunAsync(Points);
-        if (kind is "scoring" or "evaluation") await _cluster.WaitForJobAsync(await SubmitAsync("base", s_specs["trees"]));
+        if (kind is "scoring" or "evaluation") await _cluster.WaitForJobAsync(await SubmitAsync($"{kind}-base", s_specs["trees"]));
         _cluster.Storage.TakeRequests();
         var undisturbed = await RunAsync(kind, kind);
         var writes = _cluster.Storage.TakeRequests().Count(IsWriteOfTask);
@@ -86,7 +87,8 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
 
     private async Task<JobView> RunAsync(string kind, string name)
     {
-        if (kind == "import") await WriteAsync($"{name}/rows.csv", "x,s\n1,a\n2,b\n");
+        if (kind == "import")
+            await _cluster.AnyHost().Get<ImportReceipts>().NoteAsync((await WriteAsync($"{name}/a.csv", "x,s\n1,a\n2,b\n")).Path, default);
         if (kind == "grid") await WriteAsync("genes/reference.fasta", $">reference\n{new Random(1).GetString("ACGT", 500)}\n");
         var job = _cluster.WaitForJobAsync(await SubmitAsync(name, s_specs[kind]));
         if (kind != "grid") return await job;
@@ -119,7 +121,8 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
 
         var rows = JsonNode.Parse((await _cluster.AnyHost().SendAsync(HttpMethod.Get, $"jobs/{name}/result")).Body)!["rows"]!.AsArray();
         Assert.NotEmpty(rows);
-        return rows.ToJsonString();
+        // The later columns of a task are its times.
+        return kind == "command" ? string.Join(' ', rows.SelectMany(row => row!.AsArray().Take(4))) : rows.ToJsonString();
     }
 
     private sealed class LoadBalancer(TestCluster cluster) : DelegatingHandler(new SocketsHttpHandler())

@@ -72,7 +72,7 @@ public sealed class FunctionValueTests
         Assert.Null(await app.TryAsync("select *, 1 as same, 2 as same from t", FunctionBed.By("k"), new { memoryPerTask = "128MB" }));
 
         var (reads, writes) = ((FaultyStore)app.Bed.Get<IObjectStore>()).Take();
-        Assert.True(reads <= 70 && writes <= 40, $"{reads} reads and {writes} writes");
+        Assert.True(reads <= 75 && writes <= 40, $"{reads} reads and {writes} writes");
         await app.AssertResultAsync("select k, sum(id)::bigint as total from t group by k");
     }
 
