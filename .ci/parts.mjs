@@ -16,7 +16,7 @@ const parts = {
   },
   platforms: { classes: [/\.Platforms\./], needs: 'wine ntfs clients' },
   packages: { classes: [/\.(Install|Worker|Infra)\./], needs: 'release' },
-  manual: { classes: [/\.(Documentation|Samples)\./], needs: 'shells python programs clients postgres science' },
+  manual: { classes: [/\.(Documentation|Samples)\./], needs: 'shells python programs clients postgres science office' },
   dashboard: { classes: [/EndToEnd\.Dashboard\./], needs: 'chromium' },
   failover: { classes: [/\.Cluster\.(Elastic\.|FaultSchedule|Recovery|QueueFailure|ClusterCrash)/], needs: '' },
   cluster: { classes: [/\.Cluster\./], needs: '' },

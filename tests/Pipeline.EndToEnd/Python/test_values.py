@@ -226,6 +226,8 @@ def test_write_follows_its_mode(app: App, table: str) -> None:
         (pd.DataFrame({"bin": pd.cut([1, 2], 2)}), "cannot store 'bin'"),
         ({"d": pd.Timedelta(1500, "ns")}, "nanoseconds of 'd'"),
         ({"d": decimal.Decimal(10**40)}, "Round it to 38 digits"),
+        (pd.Series([1, 2], index=["a", "a"]), "labels repeat"),
+        ([{"t": datetime.date(2026, 1, 1)}, {"t": datetime.datetime(2026, 1, 1, 9)}], "with and without a time"),
         (3.5, "one is a float"),
     ],
 )

@@ -11,12 +11,12 @@ import pyarrow as pa
 from ._discovery import find_local_app
 from ._entra import Credential, Tokens
 from ._errors import warn
-from ._frames import INDEX_WARNING, check_frame, from_arrow, loses_index, to_arrow
+from ._frames import INDEX_WARNING, from_arrow, loses_index, to_arrow
 from ._http import Connection
 from ._jobs import Jobs
 from ._mapping import MapJob, MapOptions, MapResult
 from ._progress import Progress
-from ._protocol import Batches, Frame, Groups
+from ._protocol import Batches, Dtypes, Frame, Groups, RowFormat
 from ._tables import Mode, run_query, upload
 
 if TYPE_CHECKING:
@@ -34,10 +34,12 @@ def connect(
     client_id: str | None = None,
     credential: Credential | None = None,
     progress: bool | Callable[[Progress], None] = True,
+    dtypes: Dtypes = "exact",
 ) -> "App":
     """Connects to the app at `url`, in the folder `root`, at PIPELINE_URL, or in the nearest folder named .pipeline.
 
     The key defaults to PIPELINE_KEY, or that of the local app. `progress` turns the status line off, or replaces it with a callback.
+    With `dtypes="duckdb"`, pandas gets decimals as floats and dates as datetime64, as it does from DuckDB.
 
     Without a key, it signs in to the Entra app registration `client_id` or PIPELINE_ENTRA_CLIENT_ID. The default `credential` is
     DefaultAzureCredential.
@@ -54,14 +56,15 @@ def connect(
         key = key or local_key
     connection = Connection(url, key, tokens)
     connection.send_once("GET", "me")
-    return App(Jobs(connection, progress))
+    return App(Jobs(connection, progress), dtypes)
 
 
 class App:
     """A running Pipeline app. Get one from `connect`."""
 
-    def __init__(self, jobs: Jobs) -> None:
+    def __init__(self, jobs: Jobs, dtypes: Dtypes = "exact") -> None:
         self._jobs = jobs
+        self._dtypes = dtypes
 
     def __repr__(self) -> str:
         return f"<Pipeline app at {self._jobs.connection.url}>"
@@ -77,8 +80,8 @@ class App:
     def sql(self, query: str, parameters: Parameters = None, *, frame: Literal["arrow"]) -> pa.Table: ...
     def sql(self, query: str, parameters: Parameters = None, *, frame: Frame = "pandas") -> Any:
         """Runs a query or a statement, and returns all of its rows. The parameter `day` sets `$day`."""
-        check_frame(frame)
-        return from_arrow(run_query(self._jobs, query, parameters), frame)
+        format_ = RowFormat(frame, self._dtypes)
+        return from_arrow(run_query(self._jobs, query, parameters), format_)
 
     def write(self, rows: object, into: str, *, mode: Mode = "fail") -> int:
         """Writes a pandas or Polars frame, an Arrow table or a list of dicts to a table in one commit. Returns the number of rows."""
@@ -99,7 +102,7 @@ class App:
         **options: Unpack[MapOptions],
     ) -> MapResult:
         """Calls a function with the rows of each group, and writes what it returns to a table, with the group's key."""
-        groups = Groups(_as_list(by), check_frame(frame))
+        groups = Groups(_as_list(by), RowFormat(frame, self._dtypes))
         if not groups.by:
             raise ValueError("by must name at least one column. Without groups, use map_batches.")
         distribute = {"by": groups.by, "sortBy": _as_list(sort_by)}
@@ -119,7 +122,7 @@ class App:
         """Calls a function with at most `batch_size` rows at a time, in no particular order, and writes what it returns to a table."""
         if batch_size < 1:
             raise ValueError(f"batch_size must be at least 1, not {batch_size}.")
-        batches = Batches(batch_size, check_frame(frame))
+        batches = Batches(batch_size, RowFormat(frame, self._dtypes))
         return MapJob(self._jobs, function, into, options).over_query(batches, query, parameters, {})
 
     def map_files(

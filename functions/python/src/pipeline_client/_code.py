@@ -16,6 +16,7 @@ from typing import Any
 import cloudpickle
 
 from ._errors import warn
+from ._mistakes import check_signature, find_random_generators
 
 MAX_DATA_FILE_BYTES = 16 << 20
 
@@ -24,12 +25,17 @@ class PackedFunction:
     def __init__(self, function: object) -> None:
         if not callable(function):
             raise TypeError(f"function must be callable, but is a {type(function).__name__}.")
+        check_signature(function)
         buffer = io.BytesIO()
         pickler = _Pickler(buffer)
         try:
             pickler.dump(function)
         except (TypeError, pickle.PicklingError) as error:
             raise TypeError(f"The function uses an object that cannot be sent ({error}). Create that inside the function.") from None
+        warn(
+            f"Each task gets a copy of {name!r}, and so draws the same numbers. Create the generator in the function."
+            for name in sorted(pickler.generators)
+        )
         self.pickle = buffer.getvalue()
         self.sources = pickler.sources
         self.modules: dict[str, Path] = {}
@@ -46,6 +52,7 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
     def __init__(self, file: io.BytesIO) -> None:
         super().__init__(file)
         self.imports: set[str] = set()
+        self.generators: set[str] = set()
         self.codes: list[CodeType] = []
         self.sources: dict[str, list[str]] = {}
 
@@ -59,6 +66,8 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
             self.sources[value.co_filename] = linecache.getlines(value.co_filename)
         elif reduced is NotImplemented or not isinstance(value, type | FunctionType):
             self.imports.add(str(getattr(value, "__module__", "")))
+        elif isinstance(value, FunctionType):
+            self.generators |= find_random_generators(value)
         return reduced
 
 

@@ -1,29 +1,28 @@
 """Converts between Arrow and what users work with. pandas and Polars are imported only if they are used."""
 
+import contextlib
+import datetime
 import sys
 from collections.abc import Mapping, Sequence, Sized
-from typing import Any, get_args
+from typing import Any
 
 import pyarrow as pa
 
-from ._protocol import Frame
-from ._types import is_string
+from ._protocol import RowFormat
+from ._types import is_string, sql_type
 
 INDEX_WARNING = "A pandas index of integers without a name is not written. Keep it with rename_axis(NAME), or use reset_index(drop=True)."
 
 
-def check_frame(frame: Frame) -> Frame:
-    if frame not in get_args(Frame):
-        raise ValueError(f"frame must be one of {get_args(Frame)}, not {frame!r}.")
-    return frame
-
-
-def from_arrow(table: pa.Table, frame: Frame) -> Any:
-    if frame == "polars":
+def from_arrow(table: pa.Table, format_: RowFormat) -> Any:
+    if format_.frame == "arrow":
+        return table
+    table = _narrow_sums(table)
+    if format_.frame == "polars":
         import polars
 
         return polars.from_arrow(table)
-    return _to_pandas(table) if frame == "pandas" else table
+    return _to_pandas(table) if format_.dtypes == "exact" else _to_pandas_like_duckdb(table)
 
 
 def to_arrow(rows: Any) -> pa.Table:
@@ -32,6 +31,8 @@ def to_arrow(rows: Any) -> pa.Table:
     if pandas and isinstance(rows, pandas.DataFrame):
         return _from_pandas(rows)
     if pandas and isinstance(rows, pandas.Series):
+        if rows.index.has_duplicates:
+            raise TypeError("A Series is one row, but its labels repeat. For a row for each value, call reset_index().")
         return _from_dicts([rows.to_dict()])
     if hasattr(rows, "to_arrow"):
         rows = rows.to_arrow()
@@ -54,6 +55,32 @@ def loses_index(rows: Any, input_rows: int = 0) -> bool:
 
 def _is_numbering(index: Any) -> bool:
     return bool(index.names == [None] and (index.dtype.kind in "iu" or len(index) == 0))
+
+
+def _narrow_sums(table: pa.Table) -> pa.Table:
+    """A sum of integers has 128 bits, which Arrow holds as a decimal. Its mean would be rounded."""
+    for index, field in enumerate(table.schema):
+        if sql_type(field) == "HUGEINT":
+            with contextlib.suppress(pa.ArrowInvalid):
+                table = table.set_column(index, field.name, table[index].cast(pa.int64()))
+    return table
+
+
+def _to_pandas_like_duckdb(table: pa.Table) -> Any:
+    import pandas
+
+    def convert(column: pa.ChunkedArray) -> Any:
+        if pa.types.is_decimal(column.type):
+            # Directly, Arrow would miss the nearest float.
+            column = column.cast(pa.string()).cast(pa.float64())
+        elif pa.types.is_date(column.type):
+            column = column.cast(pa.timestamp("us"))
+        series = _to_pandas(pa.table({"values": column}))["values"]
+        if not isinstance(series.dtype, pandas.ArrowDtype):
+            return series
+        return pandas.Series(column.to_pylist(maps_as_pydicts="strict"), dtype=object)
+
+    return pandas.DataFrame(dict(enumerate(map(convert, table.columns)))).set_axis(table.column_names, axis="columns")
 
 
 def _to_pandas(table: pa.Table) -> Any:
@@ -97,13 +124,21 @@ def _keep_nanoseconds(values: list[Any]) -> Any:
     return values
 
 
+def _has_times(values: Any) -> bool:
+    has_objects = isinstance(values, list) or values.dtype == object
+    # NaT is a datetime too, and differs from itself.
+    return has_objects and any(isinstance(value, datetime.datetime) and value == value for value in values)
+
+
 def _from_columns(columns: list[tuple[Any, Any]]) -> pa.Table:
     arrays = []
     for name, values in columns:
         if not isinstance(name, str):
-            raise TypeError(f"The name of a column must be a string, not {name!r}.")
+            raise TypeError(f"The name of a column must be a string, not {name!r}. After a pivot, call rename(columns=str).")
         try:
             arrays.append(pa.array(values, from_pandas=True))
         except (pa.ArrowException, OverflowError) as error:
             raise TypeError(f"The values of column {name!r} have no common type: {error}") from None
+        if pa.types.is_date(arrays[-1].type) and _has_times(values):
+            raise TypeError(f"The column {name!r} has dates with and without a time. Convert them with pandas.to_datetime.")
     return pa.Table.from_arrays(arrays, [name for name, _ in columns])

@@ -10,7 +10,7 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from ._frames import from_arrow
-from ._protocol import Batches, Files, Frame, Groups
+from ._protocol import Batches, Files, Groups, RowFormat
 from ._types import concat, decode
 
 READ_ROWS = 65_536
@@ -37,9 +37,9 @@ class Reader(ABC):
 class BatchReader(Reader):
     """Reads the files of a batch job with `distribute`."""
 
-    def __init__(self, size: int, frame: Frame, folder: Path) -> None:
+    def __init__(self, size: int, format_: RowFormat, folder: Path) -> None:
         self._size = size
-        self._frame = frame
+        self._format = format_
         self._paths = sorted(folder.glob("result/*.parquet"))
         with _open(self._paths[0]) as file:
             self.schema = decode(pa.Table.from_batches([], file.schema_arrow), file.metadata.metadata).schema
@@ -55,7 +55,7 @@ class BatchReader(Reader):
                     yield decode(pa.Table.from_batches([batch]), footer.metadata)
 
     def argument(self, rows: pa.Table) -> object:
-        return from_arrow(rows, self._frame)
+        return from_arrow(rows, self._format)
 
     def title(self, rows: pa.Table) -> str:
         return f"a batch of {rows.num_rows:,} rows"
@@ -65,7 +65,7 @@ class GroupReader(BatchReader):
     """The app has made the rows of each group consecutive. Their last column is true where one starts."""
 
     def __init__(self, groups: Groups, folder: Path) -> None:
-        super().__init__(READ_ROWS, groups.frame, folder)
+        super().__init__(READ_ROWS, groups.format, folder)
         self.schema = self.schema.remove(len(self.schema) - 1)
         spellings = {name.casefold(): name for name in self.schema.names}
         self.keys = list(dict.fromkeys(spellings[key.casefold()] for key in groups.by))
@@ -112,7 +112,7 @@ def open_reader(inputs: Groups | Batches | Files, task: int, folder: Path) -> Re
         case Groups():
             return GroupReader(inputs, folder)
         case Batches():
-            return BatchReader(inputs.size, inputs.frame, folder)
+            return BatchReader(inputs.size, inputs.format, folder)
         case Files():
             return FileReader(inputs.by_task[task], folder)
 

@@ -7,7 +7,7 @@ import pickle
 import re
 import sys
 import tarfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TypedDict
@@ -17,8 +17,8 @@ import pyarrow as pa
 from . import _protocol as protocol
 from ._code import PackedFunction
 from ._errors import FunctionError, JobError, warn
-from ._frames import INDEX_WARNING
 from ._jobs import Jobs, Json, LogFollower
+from ._mistakes import returns_nothing
 from ._protocol import Batches, Files, Groups, Work
 from ._snapshot import Contents, send_snapshot
 from ._tables import Mode, find_rows
@@ -78,6 +78,10 @@ class MapJob:
         python = options.get("python", sys.executable if jobs.connection.is_local else "python3")
         self._is_own_python = jobs.connection.is_local and python == sys.executable
         mode = options.get("mode", "fail")
+        if mode == "replace" and returns_nothing(function):
+            raise TypeError(f"The function returns nothing, which would empty {into!r}. Add a return statement.")
+        if isinstance(options.get("schema"), str):
+            raise TypeError('schema must be an Arrow schema or a dict such as {"slope": "float64"}, and not a string as in Spark.')
         self._spec: Json = {
             "kind": "command",
             "name": self._name,
@@ -157,20 +161,25 @@ class MapJob:
         except JobError as error:
             raise self._explain(error) from None
         if statistics["files"] > statistics["tasks"]:
-            warn([INDEX_WARNING])
+            warn(sorted({line for text in self._read_reports(job_id, 0, protocol.WARNINGS_FILE) for line in text.splitlines()}))
         return MapResult(self._into, statistics["rowsWritten"], job_id)
 
     def _explain(self, error: JobError) -> JobError:
         """A job's error has only the last lines of a traceback. The archive of the failed task has all of it."""
         if error.code == "no-output":
             return FunctionError("The function has returned no columns. To create an empty table, set the option schema.", error.job_id)
+        report = next(self._read_reports(error.job_id, 1, protocol.ERROR_FILE), None)
+        return error if report is None else FunctionError(report, error.job_id)
+
+    def _read_reports(self, job_id: str, exit_code: int, file: str) -> Iterator[str]:
+        """Yields a file of the tasks with an exit code."""
         connection = self._jobs.connection
-        tasks = connection.get(f"jobs/{error.job_id}/archives")["tasks"]
-        location = next((task["archive"] for task in tasks if task.get("exitCode") == 1 and task.get("archive")), None)
-        if location is None:
-            return error
-        name, folder = location.split("/")
-        with tarfile.open(fileobj=io.BytesIO(connection.send("GET", f"jobs/{error.job_id}/archives/{name}").body)) as archive:
-            path = f"{folder}/{protocol.ERROR_FILE}"
-            report = archive.extractfile(path) if path in archive.getnames() else None
-            return FunctionError(report.read().decode(), error.job_id) if report else error
+        paths_by_archive: dict[str, set[str]] = {}
+        for task in connection.get(f"jobs/{job_id}/archives")["tasks"]:
+            if task.get("exitCode") == exit_code and task.get("archive"):
+                name, folder = task["archive"].split("/")
+                paths_by_archive.setdefault(name, set()).add(f"{folder}/{file}")
+        for name, paths in paths_by_archive.items():
+            with tarfile.open(fileobj=io.BytesIO(connection.send("GET", f"jobs/{job_id}/archives/{name}").body)) as archive:
+                reports = (archive.extractfile(member) for member in archive if member.name in paths)
+                yield from (report.read().decode() for report in reports if report)

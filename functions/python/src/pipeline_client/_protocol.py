@@ -1,11 +1,12 @@
 """What the client and the workers agree on: the files in a task's folder, and the description of the work."""
 
 from dataclasses import dataclass
-from typing import Literal
+from typing import Literal, get_args
 
 import pyarrow as pa
 
 Frame = Literal["pandas", "polars", "arrow"]
+Dtypes = Literal["exact", "duckdb"]
 
 CODE_FOLDER = "_job"
 WORK_FILE = f"{CODE_FOLDER}/work.pickle"
@@ -16,22 +17,35 @@ ERROR_FILE = "function-error.txt"
 # Without this, a library that exits with code 0 would end a task as a success.
 DONE_FILE = "function-finished"
 # A task's only other artifact, so the job's count of files shows it. The log could lose a warning.
-LOST_INDEX_FILE = f"{DONE_FILE}-without-index"
+WARNINGS_FILE = f"{DONE_FILE}-with-warnings"
 # In place of a task's number: only load the function.
 PROBE = "probe"
 PROGRESS_PREFIX = "pipeline progress: "
 
 
 @dataclass(frozen=True)
+class RowFormat:
+    """How users get rows."""
+
+    frame: Frame
+    dtypes: Dtypes
+
+    def __post_init__(self) -> None:
+        for name, value, choices in (("frame", self.frame, get_args(Frame)), ("dtypes", self.dtypes, get_args(Dtypes))):
+            if value not in choices:
+                raise ValueError(f"{name} must be one of {choices}, not {value!r}.")
+
+
+@dataclass(frozen=True)
 class Groups:
     by: list[str]
-    frame: Frame
+    format: RowFormat
 
 
 @dataclass(frozen=True)
 class Batches:
     size: int
-    frame: Frame
+    format: RowFormat
 
 
 @dataclass(frozen=True)

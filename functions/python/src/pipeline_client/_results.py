@@ -21,6 +21,7 @@ if int(pa.__version__.partition(".")[0]) < MIN_PYARROW:
 
 class ResultWriter:
     def __init__(self, folder: Path, work: Work, inputs: pa.Schema, keys: list[str]) -> None:
+        self.changed_keys: set[str] = set()
         self._folder = folder
         self._keys = keys
         self._schema = ResultSchema(work.schema, pa.schema([inputs.field(key) for key in keys]), is_appended=work.is_appended)
@@ -46,7 +47,10 @@ class ResultWriter:
         for field in result.schema:
             self._default_types.setdefault(field.name, field.type)
         if result.num_rows:
-            self._buffer(self._schema.conform(result))
+            result = self._schema.conform(result)
+            returned = (key for key in self._keys if key.casefold() in names and key in result.column_names)
+            self.changed_keys.update(key for key in returned if _is_changed(result[key], inputs[key]))
+            self._buffer(result)
         elif not self._is_declared:
             self._names_if_empty = result.column_names
 
@@ -86,6 +90,14 @@ class ResultWriter:
             self._file = open_parquet(self._folder / f"{self._files}.parquet", rows.schema)
             self._files += 1
         self._file.write_table(rows, ROW_GROUP_ROWS * 2)
+
+
+def _is_changed(returned: pa.ChunkedArray, key: pa.ChunkedArray) -> bool:
+    """Whether a result has a key that its group lacks, as after sum(). A collation can give a group several."""
+    if returned.type != key.type or key.type.num_fields or returned[0] == key[0]:
+        return False
+    # pandas returns NaN as null.
+    return bool(returned[0].is_valid) and str(returned[0]) not in map(str, key.unique())
 
 
 def open_parquet(target: Path | pa.NativeFile, schema: pa.Schema) -> pq.ParquetWriter:

@@ -36,6 +36,8 @@ class ResultSchema:
         if column.null_count == len(column):
             return pa.nulls(len(column), expected)
         column = to_storable(name, column)
+        if name in self._fixed and pa.types.is_date(expected) and _has_only_days(column):
+            return column.cast(expected)
         try:
             if not _are_alike(column.type, expected):
                 raise pa.ArrowInvalid
@@ -50,6 +52,11 @@ class ResultSchema:
         except pa.ArrowException as error:
             advice = f"Convert it in the function. {error}".rstrip()
             raise TypeError(f"Its column {name!r} is {column.type}, but {expected} is expected. {advice}") from None
+
+
+def _has_only_days(column: pa.ChunkedArray) -> bool:
+    """NumPy has no dates, so they come back as midnights."""
+    return bool(pa.types.is_timestamp(column.type) and column.type.tz is None and pc.floor_temporal(column, unit="day") == column)
 
 
 def _cast(column: pa.ChunkedArray, type_: pa.DataType) -> pa.ChunkedArray:

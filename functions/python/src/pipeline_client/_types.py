@@ -11,6 +11,7 @@ SQL_TYPE = b"pipeline:type"
 PARQUET_TYPE_PREFIX = b"pipeline.type."
 INTERVAL = pa.month_day_nano_interval()
 MAX_DECIMAL_DIGITS = 38
+HUGEINT = pa.decimal128(MAX_DECIMAL_DIGITS, 0)
 MICROS_PER_DAY = 86_400_000_000
 
 _INTERVAL_TEXT = re.compile(r"(?:(-?\d+) years? ?)?(?:(-?\d+) months? ?)?(?:(-?\d+) days? ?)?(?:(-)?(\d+):(\d+):(\d+)(?:\.(\d+))?)?")
@@ -67,7 +68,8 @@ def encode(table: pa.Table, sql_types: dict[str, str]) -> pa.Table:
         if is_interval(column.type):
             column = _format_intervals(column)
             metadata[PARQUET_TYPE_PREFIX + name.encode()] = "INTERVAL"
-        elif original == "HUGEINT" and column.type == pa.decimal128(38, 0):
+        elif original == "HUGEINT" and column.type in (HUGEINT, pa.int64()):
+            column = column.cast(HUGEINT)
             metadata[PARQUET_TYPE_PREFIX + name.encode()] = original
         elif original in ("UUID", "JSON") and is_string(column.type):
             column = _from_strings(column, original)
@@ -81,6 +83,8 @@ def check_storable(name: str, type_: pa.DataType) -> None:
         type_ = type_.value_type
     if pa.types.is_decimal(type_) and type_.precision > MAX_DECIMAL_DIGITS:
         raise TypeError(f"A table cannot store {name!r} of type {type_}. Round it to {MAX_DECIMAL_DIGITS} digits, or convert it to floats.")
+    if getattr(type_, "extension_name", None) == "pandas.period":
+        raise TypeError(f"A table cannot store {name!r} as a Period. Convert it with dt.start_time or astype(str).")
     if isinstance(type_, pa.ExtensionType) or any(is_interval(child.type) for child in children(type_)):
         raise TypeError(f"A table cannot store {name!r} of type {type_}. Convert it to strings or numbers.")
     for child in children(type_):

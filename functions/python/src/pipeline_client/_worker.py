@@ -1,6 +1,7 @@
 """The program of a command job's task: calls the user's function for each of the task's groups, batches or files."""
 
 import contextlib
+import inspect
 import io
 import linecache
 import pickle
@@ -12,9 +13,9 @@ from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 from typing import Any
 
-from ._frames import loses_index, to_arrow
+from ._frames import INDEX_WARNING, loses_index, to_arrow
 from ._inputs import open_reader
-from ._protocol import DONE_FILE, ERROR_FILE, LOST_INDEX_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROBE, PROGRESS_PREFIX, WORK_FILE, Work
+from ._protocol import DONE_FILE, ERROR_FILE, MODULES_FOLDER, OUTPUT_FOLDER, PROBE, PROGRESS_PREFIX, WARNINGS_FILE, WORK_FILE, Groups, Work
 from ._results import ResultWriter
 
 
@@ -57,11 +58,14 @@ def _run(work: Work, task: int, folder: Path) -> None:
                 has_lost_index = has_lost_index or loses_index(result, rows.num_rows)
         except BaseException as error:
             cause = f"Its result is not valid. {error}" if isinstance(error, UserError) else _traceback(error)
-            raise UserError(f"{cause}\nThe function failed for {reader.title(rows)}.") from None
+            raise UserError(f"{cause}\nThe function failed for {reader.title(rows)}.{_hint(function, error)}") from None
         progress.add(rows.num_rows)
     writer.close()
-    if has_lost_index:
-        (folder / LOST_INDEX_FILE).touch()
+    warnings = [INDEX_WARNING] if has_lost_index else []
+    if isinstance(work.inputs, Groups):
+        warnings += [f"The function has changed the key {key!r}. To keep it, leave it out of the result." for key in writer.changed_keys]
+    if warnings:
+        (folder / WARNINGS_FILE).write_text("\n".join(warnings), "utf-8")
     progress.report()
 
 
@@ -92,6 +96,12 @@ def _checking_result() -> Iterator[None]:
         yield
     except TypeError as error:
         raise UserError(str(error)) from None
+
+
+def _hint(function: object, error: BaseException) -> str:
+    # A loop over a frame gives the names of its columns.
+    loops_over_frame = inspect.isgeneratorfunction(function) and str(error).startswith(("'str' object", "string indices"))
+    return " It gets one frame, and not an iterator of frames as in Spark's mapInPandas." if loops_over_frame else ""
 
 
 def _traceback(error: BaseException) -> str:
