@@ -41,7 +41,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     internal CompactionOptions CompactionOptions { get; set; } = new();
 
     /// <summary>Runs the checks of outputs.</summary>
-    internal OutputChecks Checks => field ??= new OutputChecks(datasets, inputs, time);
+    internal OutputChecks Checks => field ??= new OutputChecks(datasets, tables, inputs, time);
 
     /// <summary>Whether a job may write its output; checked before it starts, and again when it commits.</summary>
     /// <param name="output">What the spec says.</param>

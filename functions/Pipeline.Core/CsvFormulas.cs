@@ -30,7 +30,8 @@ internal static class CsvFormulas
     public static bool AppliesTo(string type) =>
         type is "VARCHAR" or "JSON" || (type.StartsWith("ENUM", StringComparison.Ordinal) && !type.EndsWith(']'));
 
-    private static bool IsFormula(ReadOnlySpan<char> text) => text is [var first, _, ..] && IsTrigger(first);
+    /// <summary>Whether a spreadsheet would evaluate a string.</summary>
+    public static bool IsFormula(ReadOnlySpan<char> text) => text is [var first, _, ..] && IsTrigger(first);
 
     private static bool IsTrigger(char first) => first is '=' or '+' or '-' or '@' or '\t' or '\r';
 }

@@ -21,6 +21,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>Knows what jobs wait for; null for none.</summary>
     internal ITaskQueue? Queue { get; init; }
 
+    /// <summary>Has the health of the tables that jobs read; null for none.</summary>
+    internal DatasetCatalog? Datasets { get; init; }
+
     /// <summary>Completes specs; null for none.</summary>
     internal ISpecExpander? Expander { get; init; }
 
@@ -86,10 +89,11 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         if (!isNewId) await RefuseExistingAsync(client, id, cancellationToken);
         var now = time.GetUtcNow();
         var use = await ValidateAsync(id, spec, resumed, cancellationToken);
-        var unloaded = UnloadedList.WarningsAsync(store, use, cancellationToken);
-        await Task.WhenAll(StoreAsync(id, spec, json, use, now, cancellationToken, isNewId), unloaded);
+        var health = Datasets is null ? Task.FromResult<IReadOnlyList<string>?>(null)
+            : new TableHealth(spec.CatalogOf(Datasets)).WarnAllAsync(use, cancellationToken);
+        await Task.WhenAll(StoreAsync(id, spec, json, use, now, cancellationToken, isNewId), health);
         await AcceptAsync(id, spec, resumed, cancellationToken);
-        var warnings = await unloaded;
+        var warnings = await health;
         if (!isNewId) await RefuseExistingAsync(client, id, cancellationToken);
         var input = new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind)
         {
@@ -148,10 +152,10 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         // was not answered and sends again, which must succeed, but only with the same spec.
         var claiming = specs.AddAsync(id, spec, json, use, cancellationToken);
         if (!isNewId && !await claiming)
-            throw Exists(id);
+            throw JobExceptions.Exists(id);
         await Task.WhenAll(claiming, JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken, spec.Find<JobTransaction>()));
         if (!await claiming)
-            throw Exists(id);
+            throw JobExceptions.Exists(id);
         await new JobDataAccess(this, store).MarkAsync(id, spec, cancellationToken);
     }
 
@@ -258,7 +262,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>The spec of a job as it was accepted, JSON in UTF-8.</summary>
     /// <exception cref="NotFoundException">There is none.</exception>
     public async Task<byte[]> GetSpecAsync(string id, CancellationToken cancellationToken) =>
-        await specs.FindAsync(id, cancellationToken) ?? throw Unknown(id);
+        await specs.FindAsync(id, cancellationToken) ?? throw JobExceptions.Unknown(id);
 
     /// <summary>What a job that was accepted reads and writes; null where there is none with that id.</summary>
     public async Task<DataUse?> FindUseAsync(string id, CancellationToken cancellationToken) =>
@@ -269,7 +273,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     public async Task<JobView> GetAsync(DurableTaskClient client, string id, CancellationToken cancellationToken) =>
         await FindAsync(client, id, cancellationToken) is { } job
             ? await ResultSchemas.RestoreAsync(store, await ConfidentialErrors.ShowAsync(store, job, cancellationToken), cancellationToken)
-            : throw Unknown(id);
+            : throw JobExceptions.Unknown(id);
 
     /// <summary>One job when its status or progress has changed, or the time is over; at once if it has ended.</summary>
     /// <exception cref="NotFoundException">There is none with that id.</exception>
@@ -338,14 +342,14 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             return;
         }
         if (job.Status is JobStatus.Completed or JobStatus.Failed)
-            throw Ended(job);
+            throw JobExceptions.Ended(job);
         // The mark ends the tasks and, by their answers, the orchestrations that look after them: not every task hub terminates those, too.
         await JobCancellation.MarkAsync(store, id, time.GetUtcNow(), cancellationToken);
         if (await EndAsync(client, id, recursive: !isWorkflow, cancellationToken)
             is { Status: JobStatus.Completed or JobStatus.Failed } ended)
         {
             await store.DeleteAsync(JobFiles.Container, JobFiles.Cancelled(id), cancellationToken);
-            throw Ended(ended);
+            throw JobExceptions.Ended(ended);
         }
         // Each step is cancelled as a job, so that its tasks stop and its files are cleaned up.
         if (isWorkflow)
@@ -411,7 +415,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     private static async Task RefuseExistingAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {
         if (await client.GetInstanceAsync(id, getInputsAndOutputs: false, cancellationToken) is not null)
-            throw Exists(id);
+            throw JobExceptions.Exists(id);
     }
 
     /// <summary>One job; null where there is none with that id.</summary>
@@ -420,14 +424,6 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             && await ViewAsync(await Recovery.RestartIfDueAsync(client, metadata, cancellationToken), cancellationToken) is { } job
             ? await ErasedErrors.ShowAsync(store, job, cancellationToken)
             : null;
-
-    private static NotFoundException Unknown(string id) => new("job", id, "/api/jobs");
-
-    private static ConflictException Ended(JobView job) =>
-        new($"Job '{job.Id}' has already ended: {job.Status}. Only running jobs can be cancelled.");
-
-    private static ConflictException Exists(string id) =>
-        new($"A job with the id '{id}' already exists. Choose another id, or omit it to generate one.");
 
     /// <summary>A job as the task hub has it; null for an orchestration that is not a job.</summary>
     internal async ValueTask<JobView?> ViewAsync(OrchestrationMetadata metadata, CancellationToken cancellationToken)

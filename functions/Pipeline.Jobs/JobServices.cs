@@ -16,6 +16,7 @@ public static class JobServices
             provider.GetRequiredService<TimeProvider>())
         {
             Topology = provider.GetService<Topology>() ?? Topology.Distributed,
+            Datasets = provider.GetService<DatasetCatalog>(),
             Expander = provider.GetService<ISpecExpander>(),
             InlineRunner = new Lazy<IInlineRunner?>(provider.GetService<IInlineRunner>),
             Observer = provider.GetService<IJobObserver>(),

@@ -14,11 +14,11 @@ internal static partial class Glob
 
     /// <summary>Matches the paths that a glob stands for, and those in the folders that it stands for.</summary>
     /// <exception cref="FormatException">It is not valid.</exception>
-    public static Regex ForPaths(string glob)
+    public static Regex ForPaths(string glob, RegexOptions options = RegexOptions.None)
     {
         var segments = glob.Split('/').Reverse().SkipWhile(segment => segment == "**").Reverse().DefaultIfEmpty("*");
         var pattern = string.Concat(segments.Select(segment => segment == "**" ? "(?:[^/]+/)*" : $"{PatternOf(segment)}/"));
-        return Compile($"{pattern[..^1]}(?:/.*)?", RegexOptions.None);
+        return Compile($"{pattern[..^1]}(?:/.*)?", options);
     }
 
     private static string PatternOf(string segment) =>

@@ -5,7 +5,7 @@ public sealed class ObjectNotFoundException : StorageException
 {
     /// <summary>Creates the exception.</summary>
     public ObjectNotFoundException(string container, string path, Exception? innerException = null)
-        : base($"There is no object '{path}' in container '{container}'.", innerException)
+        : base($"There is no object '{path}' in container '{container}'.{RemedyFor(container, path)}", innerException)
     {
         Container = container;
         Path = path;
@@ -16,4 +16,9 @@ public sealed class ObjectNotFoundException : StorageException
 
     /// <summary>The path that was asked for.</summary>
     public string Path { get; }
+
+    // A copied Parquet blob is one of its table's data files, which whoever deletes it may not expect.
+    private static string RemedyFor(string container, string path) =>
+        container == DatasetFolders.Container && DatasetFolders.IsDataFile(path) && !ConnectedName.Is(path.Split('/')[0])
+            ? $" {UnloadedEntry.MissingFileRemedy}" : "";
 }

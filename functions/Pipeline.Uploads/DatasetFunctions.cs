@@ -25,7 +25,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     {
         var hasDetails = Responses.Number(request.Query, "details", 0, 1) == 1;
         var catalog = datasets.ForStatement();
-        var listed = await UnloadedViews.ListAsync(catalog, cancellationToken);
+        var listed = await DatasetHealthViews.ListAsync(catalog, cancellationToken);
         return Responses.Ok(hasDetails ? await DatasetDetails.AddAsync(catalog, listed, cancellationToken) : listed);
     }
 
@@ -37,7 +37,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.Ok(await UnloadedViews.DescribeAsync(datasets, name, cancellationToken));
+        CancellationToken cancellationToken) => Responses.Ok(await DatasetHealthViews.DescribeAsync(datasets, name, cancellationToken));
 
     /// <summary>Lists the files of a dataset.</summary>
     [Function("ListDatasetFiles")]
@@ -127,8 +127,11 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         }
 
         var top = Responses.Number(request.Query, "top", 1);
-        return ResultFile.Answer(
-            await reader.ExportAsync(name, format, ResultFile.IsForExcel(request), top, cancellationToken), format, name);
+        var warnings = await new TableHealth(datasets).WarnUserAsync(new DataUse("", [DataUse.Dataset(name)], []), cancellationToken);
+        var file = await reader.ExportAsync(name, format, ResultFile.IsForExcel(request), top, cancellationToken);
+        foreach (var warning in warnings ?? [])
+            request.HttpContext.Response.Headers.Append(JobResult.WarningHeader, Uri.EscapeDataString(warning));
+        return ResultFile.Answer(file, format, name);
     }
 
     /// <summary>Returns how much of a multipart upload has been received.</summary>
@@ -239,7 +242,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         // The blob trigger may not have noticed copied files yet.
         if (upload is null) await receipts.NoteNewAsync(name, cancellationToken);
         await receipts.ReleaseAsync(name, cancellationToken);
-        if (client is not null && (await receipts.FindAsync(name, cancellationToken)).Count > 0)
+        if (client is not null && await HasWaitingFilesAsync(name, cancellationToken))
         {
             var hasOthers = await writer.Completer.CompleteAsync(name, upload, replace, cancellationToken) is not null;
             if (await imports.StartAsync(client, name, replace && !hasOthers, cancellationToken) is { } id) return JobsFunctions.Accepted(request, client, id, ImportJobKind.Name);
@@ -275,6 +278,13 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     {
         await writer.Completer.AbortAsync(name, UploadId.Check(upload), cancellationToken);
         return new NoContentResult();
+    }
+
+    private async Task<bool> HasWaitingFilesAsync(string name, CancellationToken ct)
+    {
+        if (await receipts.FindAsync(name, ct) is not { Count: > 0 } waiting) return false;
+        var options = LoadOptions.Of(await datasets.Log.FindAsync(name, ct));
+        return waiting.Any(one => !one.Note.IsCopy || !options.Ignores(one.File.Path));
     }
 
     private async Task<IActionResult> CompleteIfEmptyAsync(string name, string? upload, bool replace, CancellationToken ct)

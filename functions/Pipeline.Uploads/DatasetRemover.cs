@@ -61,12 +61,21 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
                 if (table is null) return null;
                 var (removed, added) = await UploadOrigin.RemoveAsync(store, tables.Rewriter, table, names, cancellationToken);
                 removed = [.. removed.Union(table.Files.Values.Where(file => Uri.UnescapeDataString(file.Path) == path))];
-                isKnown |= removed.Count > 0;
-                return removed.Count == 0 ? null : new TableChange("DELETE") { Removed = removed, Added = added };
+                if (FileRecords.Of(table).GetValueOrDefault(DatasetFolders.DataName(path)) is { IsUntracked: true })
+                    throw new ConflictException($"A query has rewritten '{dataset}', so the rows of '{path}' cannot be found. Use DELETE.");
+                var records = FileRecords.Remove(table, names);
+                if (removed.Count + records.Count == 0) return null;
+                isKnown = true;
+                return new TableChange("DELETE") { Removed = removed, Added = added, Transactions = records };
             }, cancellationToken);
         }
 
-        if (isKnown) return;
+        if (isKnown)
+        {
+            await SuccessMarkers.WriteAsync(store, dataset, cancellationToken);
+            return;
+        }
+
         var isOfOthers = CopyLink.IsPin(target) || (await CopyPins.Of(store).PinnedInAsync(dataset, cancellationToken)).Contains(target);
         if (isOfOthers || DeltaPath.IsOfLog(target) || !await store.DeleteAsync(DatasetFolders.Container, target, cancellationToken))
             throw new NotFoundException($"Dataset '{dataset}' has no file '{path}'. GET /api/datasets/{dataset}/files lists its files.");
@@ -86,6 +95,6 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
         }
 
         await UnloadedList.UpdateAsync(store, dataset, entries => entries.Where(other => other.Path != target), ct);
-        return true;
+        return entry.Cause != UnloadedCause.Missing;
     }
 }

@@ -26,6 +26,12 @@ public sealed class RestoreFunctions(IObjectStore store, DatasetCatalog datasets
             throw new SpecException("", $"Restoring '{name}' needs ALL on it, or the operator role.", ProblemTypes.Forbidden);
         var notices = ReadWarnings.Collect();
         var table = await new TableRestore(store, datasets, tables).RestoreAsync(new DatasetVersion(name, version), cancellationToken);
-        return await CommitResponse.CreateAsync(table, () => datasets.DescribeAsync(name, cancellationToken), notices: notices.All);
+        return await CommitResponse.CreateAsync(table, NotifyAndDescribeAsync, notices: notices.All);
+
+        async Task<DatasetView> NotifyAndDescribeAsync()
+        {
+            await SuccessMarkers.WriteAsync(store, name, cancellationToken);
+            return await datasets.DescribeAsync(name, cancellationToken);
+        }
     }
 }

@@ -77,12 +77,20 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
         catch (DataPolicyException e)
         {
             logger.LogWarning("The spec {Spec} was rejected: {Reason}", subscription.Path, e.Message);
-            await receipts.WriteAsync(receipt, null, [new SpecFault("", e.Message)], cancellationToken);
+            await RejectAsync([new SpecFault("", e.Message)]);
         }
         catch (SpecException e)
         {
             logger.LogWarning("The subscription {Spec} was rejected: {Faults}", subscription.Path, e.Message);
-            await receipts.WriteAsync(receipt, null, e.Faults, cancellationToken);
+            await RejectAsync(e.Faults);
+        }
+
+        async Task RejectAsync(IReadOnlyList<SpecFault> faults)
+        {
+            // A spec that cannot be read has no triggers, so every upload comes here. It gets one job for all of them.
+            var failed = $"sub-{Fingerprint.Of(subscription.Path, subscription.ETag, subscription.Faults.Count > 0 ? "" : id)}";
+            await new SubscriptionStore(jobs, store).ListAsFailedAsync(client, subscription, failed, receipts.Now, cancellationToken);
+            await receipts.WriteAsync(receipt, null, faults, cancellationToken);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
@@ -27,6 +28,20 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
         {
             // This very data was announced before.
         }
+    }
+
+    /// <summary>
+    /// Writes the manifest of a change that no marker has followed: an erasure, expired rows, or another engine's commit. The changes of
+    /// a stream never end, and so are left out.
+    /// </summary>
+    internal async Task AnnounceUnmarkedAsync(string dataset, DateTimeOffset after, DateTimeOffset now, CancellationToken ct)
+    {
+        if (await datasets.Log.FindAsync(dataset, ct) is not { } table || table.CommittedAt <= after) return;
+        if (now - table.CommittedAt < UploadWatch.QuietPeriod || table.Transactions.Keys.Any(StagedRelations.IsOfStream)) return;
+        var version = await DataChanges.LastVersionAsync(datasets.Log, table, after: -1, ct);
+        if (version < 0 || await datasets.Log.ReadCommitAsync(table, version, ct) is not { } commit) return;
+        if ((commit.Max(action => action.CommitInfo?.Timestamp) ?? long.MaxValue) > after.ToUnixTimeMilliseconds())
+            await WriteAsync(dataset, ct);
     }
 
     /// <summary>Whether a file was restored from a backup, before which its upload had ended.</summary>
@@ -65,13 +80,22 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
 
     private static string PathOf(UploadManifest manifest) => $"{Folder}{manifest.Dataset}/{manifest.Fingerprint}.json";
 
-    // A log tells versions apart by their lengths, but a copied blob may be overwritten with as many bytes.
+    // A copied blob may be overwritten with as many bytes.
     private static string VersionOf(ObjectInfo file) => DatasetFolders.IsDataFile(file.Path) && !DatasetUploads.IsRenamed(file.Path)
         ? FormattableString.Invariant($"{file.Path} {file.Length} {file.LastModified.ToUnixTimeMilliseconds()}")
         : $"{file.Path} {file.ETag}";
 
     private async Task<UploadManifest?> DescribeAsync(string dataset, CancellationToken ct)
     {
+        // Deleting a file restores the list of files from before it came, so a table is known by its version.
+        if (await datasets.Log.FindAsync(dataset, ct) is { HasSchema: true } table)
+        {
+            var version = await DataChanges.LastVersionAsync(datasets.Log, table, after: -1, ct);
+            var fingerprint = Fingerprint.Of(dataset, table.Metadata.Id, SqlText.Number(version));
+            return version < 0 ? null
+                : new UploadManifest(dataset, fingerprint, table.Files.Count, table.Files.Values.Sum(file => file.Size));
+        }
+
         var files = await datasets.ReadAsync(dataset, null, ct);
         return files.Count == 0 ? null
             : new UploadManifest(

@@ -93,8 +93,12 @@ internal sealed class UploadSubjects(
 
     private static bool IsOriginal(string path) => TableFile.Is(path) && !DatasetFolders.IsHiddenFile(path) && path.Contains('/', StringComparison.Ordinal);
 
-    private async Task<long> CountAsync(ObjectInfo file, DataSubject subject, TextWriter? rows, CancellationToken cancellationToken) =>
-        TableFile.Is(file.Path) ? await objects.FindInTextAsync(file, subject, rows, cancellationToken) : await objects.FindAsync(file, subject, rows, cancellationToken);
+    private async Task<long> CountAsync(ObjectInfo file, DataSubject subject, TextWriter? rows, CancellationToken ct)
+    {
+        if (!TableFile.Is(file.Path)) return await objects.FindAsync(file, subject, rows, ct);
+        var options = LoadOptions.Of(await listing.Log.FindAsync(file.Path.Split('/')[0], ct));
+        return await objects.FindInTextAsync(file, options.Complete(TextOptions.None), subject, rows, ct);
+    }
 
     private async IAsyncEnumerable<(ObjectInfo File, Kind Kind)> FilesAsync(string name, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -15,6 +15,8 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     // A view of information_schema is described without its rows, which describe that view.
     private static readonly AsyncLocal<bool> s_isDescribing = new();
 
+    public LoadHistory Loads => new(datasets.ForStatement());
+
     public async Task<List<CatalogSchema>> SchemasAsync(CancellationToken ct)
     {
         var all = new List<CatalogSchema>();

@@ -56,6 +56,7 @@ internal static class DefinitionWriter
             .Select(check => new CheckConstraint(check.Key[TableConstraints.DeltaPrefix.Length..], [], check.Value ?? ""));
         var constraints = definition.Constraints.All.Concat(foreign).Select(own => $"CONSTRAINT {SqlText.Name(own.Name)} {own.ToSql()}");
         var elements = string.Join(",\n  ", definition.Columns.Select(Column).Concat(constraints));
+        if (LoadOptions.Of(log).ToSql() is { Length: > 0 } options) layout += $" WITH ({options})";
         return Script("TABLE", name, $" (\n  {elements}\n){layout}", definition) + timing;
     }
 

@@ -9,9 +9,6 @@ internal static class InformationSchema
     private const string OfTable = "table_catalog table_schema table_name";
     private const string OfConstraint = "constraint_catalog constraint_schema constraint_name";
 
-    private static readonly HashSet<string> s_integers =
-        ["ordinal_position", "character_maximum_length", "numeric_precision", "numeric_scale"];
-
     private static readonly Dictionary<string, View> s_views = new(StringComparer.OrdinalIgnoreCase)
     {
         ["schemata"] = new("catalog_name schema_name schema_comment", async (catalog, ct) =>
@@ -30,6 +27,8 @@ internal static class InformationSchema
             key.Columns.Select((column, i) => (object?[])[.. Name(table, key.Name), .. Name(table), column, i + 1]))),
         ["check_constraints"] = PerTable($"{OfConstraint} check_clause", table =>
             table.Checks.Select(check => (object?[])[.. Name(table, check.Name), check.Condition])),
+        ["files"] = new(LoadHistory.FileColumns, (catalog, ct) => catalog.Loads.FilesAsync(ct)),
+        ["check_results"] = new(LoadHistory.CheckColumns, (catalog, ct) => catalog.Loads.CheckResultsAsync(ct)),
     };
 
     /// <summary>Whether a dataset's name is in the schema.</summary>
@@ -44,9 +43,17 @@ internal static class InformationSchema
     {
         var view = s_views.GetValueOrDefault(SchemaNames.WithoutPrefix(dataset))
             ?? throw new DatasetNotFoundException($"There is no view '{dataset}'. The schema has {string.Join(", ", s_views.Keys)}.");
-        var columns = view.Columns.Split(' ').Select(name => new ColumnSchema(name, s_integers.Contains(name) ? "INTEGER" : "VARCHAR"));
+        var columns = view.Columns.Split(' ').Select(name => new ColumnSchema(name, TypeOf(name)));
         return new ViewDefinition(QuerySpec.OfRows(columns, await view.Rows(catalog, ct)), new Dictionary<string, string>());
     }
+
+    private static string TypeOf(string column) => column switch
+    {
+        "ordinal_position" or "character_maximum_length" or "numeric_precision" or "numeric_scale" => "INTEGER",
+        "row_count" or "violations" => "BIGINT",
+        "delivered_at" => "TIMESTAMPTZ",
+        _ => "VARCHAR",
+    };
 
     private static View PerTable(string columns, Func<CatalogTable, IEnumerable<object?[]>> rows) =>
         new(columns, async (catalog, ct) => (await catalog.ListAsync(SqlSession.None, ct)).SelectMany(rows));

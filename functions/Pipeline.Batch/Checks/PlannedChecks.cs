@@ -27,7 +27,10 @@ internal sealed record PlannedChecks(string Dataset, IReadOnlyList<string> Check
             try
             {
                 IdentityFunctions.EnsureNoneIn(text);
-                if (DataCheck.Parse(text).Parent is not { } parent) continue;
+                var check = DataCheck.Parse(text);
+                if (check.Action == CheckAction.Quarantine && !CanSetAside(spec))
+                    faults.Add(new SpecFault(Pointer(index), "QUARANTINE needs a view's definition, or a job that adds or replaces rows."));
+                if (check.Parent is not { } parent) continue;
                 var dataset = parents[parent] = spec.DatasetOf(parent);
                 if (!ConnectedName.Is(dataset)) BatchSpec.CheckDataset(dataset, Pointer(index), faults);
             }
@@ -41,4 +44,11 @@ internal sealed record PlannedChecks(string Dataset, IReadOnlyList<string> Check
     }
 
     public static string Pointer(int index) => $"/checks/{SqlText.Number(index)}";
+
+    /// <summary>Those that set rows aside.</summary>
+    public List<DataCheck> Quarantining() => [.. Checks.Select(DataCheck.Parse).Where(check => check.Action == CheckAction.Quarantine)];
+
+    private static bool CanSetAside(BatchSpec spec) =>
+        spec.Statement is null or CreateStatement or ViewStatement { Query: not null }
+            or InsertStatement { Conflict: null, Returning: null };
 }

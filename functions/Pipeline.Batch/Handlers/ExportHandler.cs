@@ -8,7 +8,7 @@ namespace Pipeline.Batch;
 internal sealed class ExportHandler(CopyStatement copy) : StatementHandler
 {
     public static IReadOnlyList<StatementForm> Forms =>
-        [new("COPY (FROM t) TO 'lake:t.csv'", "Exports rows to a CSV or Parquet file behind a connection.", Pages.CopyTo)];
+        [new("COPY (FROM t) TO 'lake:t.csv'", "Exports rows to a CSV, Parquet or Excel file behind a connection.", Pages.CopyTo)];
 
     // DuckDB rejects anything but a query in its place.
     private QueryHandler Query => field ??= For(StatementParser.Classify(copy.Query)) as QueryHandler ?? QueryHandler.Instance;

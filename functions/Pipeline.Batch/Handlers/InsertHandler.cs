@@ -45,7 +45,7 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
     protected override Task<(RowChangeHandler Handler, List<ColumnSchema> Columns)> EvolveAsync(
         QueryLowering lowering, LoweredQuery job, StatementTarget target, CancellationToken ct)
     {
-        var added = job.Tables.Where(files => files.Load is not null && _insert.Load is { MergesSchema: true })
+        var added = job.Tables.Where(files => files.Load is { AddsColumns: true })
             .SelectMany(files => files.Schema.Columns)
             .Where(column => !target.Schema.Columns.Any(own => NameScope.Same(own.Name, column.Name)));
         return Task.FromResult<(RowChangeHandler, List<ColumnSchema>)>((this, [.. added]));

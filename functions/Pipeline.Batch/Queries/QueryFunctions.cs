@@ -156,11 +156,11 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             if (transaction is not null) await transaction.LockReadsAsync(catalog.Relations, batch!, cancellationToken);
             transaction?.Enter();
             var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
-            // Unloaded files make no new version, so their warnings are not cached. They are looked up beside the query.
-            var unloaded = UnloadedList.WarningsAsync(datasets.Store, use, cancellationToken);
+            // Health changes without a new version, so its warnings are not cached. They are looked up beside the query.
+            var health = new TableHealth(catalog).WarnUserAsync(use, cancellationToken);
             if (await responder.TryAnswerAsync(form, usesCache, cancellationToken) is not { } rows) return null;
-            var ofRows = rows.Warnings?.Where(warning => !warning.StartsWith(UnloadedList.WarningStart, StringComparison.Ordinal)) ?? [];
-            return rows with { Warnings = ReadWarnings.Join(await unloaded, [.. notices, .. ofRows]) };
+            var ofRows = rows.Warnings?.Where(warning => !warning.StartsWith(HealthIssue.WarningStart, StringComparison.Ordinal)) ?? [];
+            return rows with { Warnings = ReadWarnings.Join(await health, [.. notices, .. ofRows]) };
         }
 
         async Task<IActionResult> SubmitAsync()

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -10,6 +11,10 @@ namespace Pipeline.Batch;
 /// <param name="Format">Its format.</param>
 internal sealed record BatchExport(ConnectedName File, ResultFormat Format)
 {
+    /// <summary>Null if the statement has none but the format.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExportOptions? Options { get; init; }
+
     /// <summary>Turns the spec of a COPY into that of its query with an export.</summary>
     /// <exception cref="SqlException">The statement is invalid.</exception>
     public static BatchSpec Apply(BatchSpec spec, CopyStatement copy, IReadOnlyList<KeyValuePair<string, JsonElement>> parameters)
@@ -19,14 +24,20 @@ internal sealed record BatchExport(ConnectedName File, ResultFormat Format)
                 ? value.GetString()! : throw SqlParameters.WithoutValue(name);
         var file = ConnectedName.Parse(target) is { Table: not ['/', ..] } connected ? connected
             : throw Invalid("COPY writes only through a connection, as in TO 'lake:exports/sales.csv'. For a local file, use --save.");
-        var format = (copy.Format ?? Path.GetExtension(target).TrimStart('.').ToLowerInvariant()) switch
+        var format = (copy.Options.Format ?? Path.GetExtension(target).TrimStart('.').ToLowerInvariant()) switch
         {
             "csv" => ResultFormat.Csv,
             "parquet" => ResultFormat.Parquet,
-            _ => throw Invalid("COPY writes one CSV or Parquet file. End its name with .csv or .parquet."),
+            "xlsx" => ResultFormat.Xlsx,
+            _ => throw Invalid("COPY writes one Excel, CSV or Parquet file. End its name with .xlsx, .csv or .parquet."),
         };
+        var options = copy.Options with { Format = null };
+        if (format != ResultFormat.Xlsx && (options.Sheet is not null || options.Columns().Any()))
+            throw Invalid("Only a workbook has sheets, widths and number formats. End its name with .xlsx.");
+        if (format != ResultFormat.Csv && options.EscapesFormulas is not null) throw Invalid("Only CSV needs ESCAPE_FORMULAS. Remove it.");
+        var export = new BatchExport(file, format) { Options = options == ExportOptions.None ? null : options };
         return spec.Output is not null || spec.Sink is not null ? throw Invalid("COPY writes a file. Remove 'output' and 'sink'.")
-            : spec with { Query = copy.Query, Parameters = copy.OfQuery(spec.Parameters), Export = new BatchExport(file, format) };
+            : spec with { Query = copy.Query, Parameters = copy.OfQuery(spec.Parameters), Export = export };
     }
 
     /// <summary>How messages and plans call it.</summary>

@@ -64,6 +64,7 @@ internal sealed class CatalogCommands(
         if (part is not null && statement.Drops) await Operators.EnsureAsync(StreamLowering.NeedsOperator, ct);
         if (relation is StoredDefinition stored) return await Views.PlanAsync(command, stored.View, ct);
         if (statement.IsDefinition) return command;
+        if (kind is null && relation is PlainFolder && statement.SetsOnlyOptions()) return await PlanFirstOptionsAsync(command, forJob, ct);
         if (kind is null && statement is { IsConditional: true, Purges: true }) return command;
         if (kind is null && statement is { IsConditional: true, Column: null } or { IfTargetExists: true }) return null;
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
@@ -116,6 +117,16 @@ internal sealed class CatalogCommands(
             default:
                 return await CommitAsync(command, id, ct);
         }
+    }
+
+    // If all files of a first delivery need an option, the folder has no table yet. It gets one that awaits its columns.
+    private async Task<CatalogCommand> PlanFirstOptionsAsync(CatalogCommand command, bool forJob, CancellationToken ct)
+    {
+        foreach (var option in command.Statement.Edits!.OfType<SetOption>()) await LoadOptions.CheckAsync(option.Name, option.Value, ct);
+        if (!forJob) return command;
+        var first = new TableChange("CONVERT") { Columns = [], IsWhole = true, KeepsAutoCommit = true };
+        var table = await tables.CommitAsync(command.Statement.Target, latest => latest is null ? first : null, ct);
+        return command with { TableId = table!.Metadata.Id, Version = table.Version };
     }
 
     private async Task DropAsync(DroppedRelation relation, bool purges, Action? onHidden, CancellationToken ct)
@@ -173,6 +184,9 @@ internal sealed class CatalogCommands(
             ReadWarnings.Add(change?.Notices);
             return change is null ? null : change with { Id = id };
         }, ct);
+        // That starts the subscribers, and retries the rejected files.
+        if (command.Statement.Action == CatalogAction.Truncate || command.Statement.SetsOnlyOptions())
+            await SuccessMarkers.WriteAsync(datasets.Store, name, ct);
         var rows = removed.Sum(file => (DeltaStatistics.Rows(file.Stats) ?? 0) - (file.DeletionVector?.Cardinality ?? 0));
         return new StatementResult(0, 0, rows, after?.Version);
     }
@@ -188,7 +202,9 @@ internal sealed class CatalogCommands(
     private static TableChange? Truncate(DeltaSnapshot table, CatalogStatement statement)
     {
         var change = new TableChange(statement.Operation) { Removed = [.. table.Files.Values] };
-        if (!statement.RestartsIdentity || !IdentityCounters.AreIn(table)) return table.Files.Count > 0 ? change : null;
+        change = change with { Transactions = FileRecords.ReplaceAll(table, []) };
+        if (!statement.RestartsIdentity || !IdentityCounters.AreIn(table))
+            return change is { Removed: [], Transactions: [] } ? null : change;
 
         // PostgreSQL restarts only a sequence that its column owns, and names those after the column.
         foreach (var column in table.Columns)

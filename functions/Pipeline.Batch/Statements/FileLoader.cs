@@ -11,6 +11,9 @@ internal sealed record FileLoad(IReadOnlyList<ReadPosition> Positions, IReadOnly
 {
     /// <summary>The SQL of the values of columns in the files that lack them; null if none has a default.</summary>
     public IReadOnlyDictionary<string, string>? Defaults { get; init; }
+
+    /// <summary>Whether the table gains the columns that only files have.</summary>
+    public bool AddsColumns { get; init; }
 }
 
 /// <summary>
@@ -34,6 +37,9 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var table = await FindTargetAsync(source.Name, ct);
         var log = await datasets.Log.FindAsync(target, ct);
         var listing = await new ConnectedTables(datasets, datasets.Log).ListFilesAsync(connected, ct);
+        var options = LoadOptions.Of(log);
+        var addsColumns = load.MergesSchema || options.NewColumns == LoadPolicy.Allow;
+        listing = listing.With(options);
         var pending = listing.Files.Select(file => new SourceFile(file, PositionOf(file, log)))
             .Where(file => file.Position.From != file.Position.To).ToList();
 
@@ -41,8 +47,11 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         if (listing.Files.Count == 0) notices.Add($"'{source.Name}' has no files. If it should, check the path, which is case-sensitive.");
         if (pending.FindAll(file => !file.IsNew) is { Count: > 0 } changed) notices.Add(DecideOn(changed));
         var loaded = pending.FindAll(file => file.IsNew || load.OnChange == ChangedFiles.Append).ConvertAll(file => file.Object);
-        if (!IsForJob && (load.SkipsBadFiles || load.MergesSchema)) loaded.Clear();
-        var into = new LoadTarget(table.Columns, await TypesOfAsync(table, ct), load.MergesSchema);
+        if (!IsForJob && (load.SkipsBadFiles || addsColumns)) loaded.Clear();
+        var into = new LoadTarget(table.Columns, await TypesOfAsync(table, ct), addsColumns)
+        {
+            NeedsAllColumns = options.MissingColumns == LoadPolicy.Reject,
+        };
         var schema = new LoadSchema(datasets, source.Name, listing, into);
         if (load.SkipsBadFiles)
         {
@@ -58,6 +67,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var planned = new FileLoad(pending.ConvertAll(file => file.Position), [.. schema.NoticesOf(rows), .. notices])
         {
             Defaults = await schema.DefaultsAsync(ct) is { Count: > 0 } defaults ? defaults : null,
+            AddsColumns = addsColumns,
         };
         return new OpenTable(datasets, rows, name) { Load = planned };
     }

@@ -32,6 +32,8 @@ internal sealed class LoadSchema(DatasetCatalog datasets, string source, FileLis
         {
             EncodingGuard.Check(file.Footer!, $"{ConnectedStore.FileOf(file.Object.Path)}");
             if (!target.Known.Names.Any(column => Has(file, column))) throw LoadTarget.NoCommonColumn(file.Object.Path);
+            if (target.NeedsAllColumns && MissingColumns(rows with { Files = [file] }) is { Count: > 0 } missing)
+                throw LoadTarget.LacksColumns(file.Object.Path, missing);
         }
 
         return rows with { Columns = [.. rows.Columns.Select(column => WithRoomForDefault(column, rows))] };
@@ -57,14 +59,16 @@ internal sealed class LoadSchema(DatasetCatalog datasets, string source, FileLis
     public IEnumerable<string> NoticesOf(DatasetSnapshot rows)
     {
         if (NewColumns(rows) is { Count: > 0 } added) yield return $"New in the table: {ReadReport.Names(added)}.";
-        var missing = target.Columns.Where(column => column.Default is null && IsMissing(column.Name, rows)).ToList();
-        if (missing.Count > 0) yield return LoadTarget.MissingColumns(missing.ConvertAll(column => column.Name));
+        if (MissingColumns(rows) is { Count: > 0 } missing) yield return LoadTarget.MissingColumns(missing);
     }
 
     private static bool Has(SnapshotFile file, string column) => file.Footer!.Columns.Any(own => NameScope.Same(own.Name, column));
 
     private static bool IsMissing(string column, DatasetSnapshot rows) =>
         !rows.PartitionColumns.Contains(column, StringComparer.OrdinalIgnoreCase) && rows.Files.Any(file => !Has(file, column));
+
+    private List<string> MissingColumns(DatasetSnapshot rows) =>
+        [.. target.Columns.Where(column => column.Default is null && IsMissing(column.Name, rows)).Select(column => column.Name)];
 
     private List<string> NewColumns(DatasetSnapshot rows) =>
         [.. rows.Columns.Select(column => column.Name).Where(column => !target.Known.Contains(column))];

@@ -46,6 +46,9 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
 
     public override async Task CheckAsync(BatchPublisher publisher, TargetCheck check, CancellationToken ct)
     {
+        var names = check.Columns?.Select(column => column.Name).ToList();
+        if (names is not null && export.Options?.Columns().Except(names, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
+            check.Errors.Add(new SpecFault("/query", $"The result has no column '{unknown}'.{NearestName.Hint(unknown, names)}"));
         try
         {
             await new ConnectionExports(publisher.Datasets).CheckAsync(export.File, ct);
@@ -60,7 +63,28 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
     {
         await RecordExportAsync(publisher.Store, plan, $"{export}", ct);
         var exports = new ConnectionExports(publisher.Datasets);
-        var (rows, bytes) = await publisher.Inputs.ExportResultAsync(plan, export, plan.ResultFiles(run), exports, ct);
-        return StatementSummary.Numbers(rows, bytes);
+        var layout = new ExportLayout(export.Options ?? ExportOptions.None, await FindWarningsAsync(publisher.Datasets, plan, ct) ?? []);
+        ReadWarnings.Add(layout.Warnings);
+        try
+        {
+            var (rows, bytes) = await publisher.Inputs.ExportResultAsync(plan, export, layout, plan.ResultFiles(run), exports, ct);
+            return StatementSummary.Numbers(rows, bytes);
+        }
+        catch (ConflictException e)
+        {
+            // The format cannot hold the rows, which no retry changes.
+            throw new StorageException(e.Message, e);
+        }
+    }
+
+    // A file outlives its job, so nothing cached is good enough for it.
+    private static Task<IReadOnlyList<string>?> FindWarningsAsync(DatasetCatalog datasets, BatchPlan plan, CancellationToken ct)
+    {
+        var read = (plan.Sources ?? []).Where(source => source.Via is null).ToList();
+        var use = new DataUse("", read.ConvertAll(source => source.Name), [])
+        {
+            ViewSources = [.. read.Where(source => source is not { Through: null, ReadBy: null }).Select(source => source.Name)],
+        };
+        return new TableHealth(datasets, usesCache: false).WarnAllAsync(use, ct);
     }
 }

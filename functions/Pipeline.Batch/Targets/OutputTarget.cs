@@ -39,7 +39,10 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
     {
         if (!write.Plan.HasNothingNew)
             DatasetPseudonyms.CheckOutput(await relations.FindPseudonymsAsync(Output.Dataset, ct), Output.Dataset, write.Plan.Written());
-        return await PlanChangeAsync(publisher, write, table, ct);
+        var change = await PlanChangeAsync(publisher, write, table, ct);
+        if (table is null || change is not { Removed.Count: > 0 }) return change;
+        var records = await FileRecords.AfterReplaceAsync(publisher.Store, table, change, ct);
+        return change with { Transactions = [.. change.Transactions, .. records] };
     }
 
     /// <summary>Runs after the commit, before subscribers are notified.</summary>

@@ -182,13 +182,15 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
 
     /// <summary>Joins the files of a result into the one of an export.</summary>
     internal async Task<(long Rows, long Bytes)> ExportResultAsync(
-        BatchPlan plan, BatchExport export, IReadOnlyList<string> files, ConnectionExports exports, CancellationToken ct)
+        BatchPlan plan, BatchExport export, ExportLayout layout, IReadOnlyList<string> files, ConnectionExports exports,
+        CancellationToken ct)
     {
         var (rows, bytes) = await MeasureAsync(plan.Container(), files, ct);
         var result = new JobOutput(
             [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], plan.Container(), files, files.Count, rows, bytes,
             new Dictionary<string, long>());
-        await using var content = await new JobResultReader(store, footers, fetcher).ExportAsync(result, export.Format, false, null, ct);
+        await using var content = await new JobResultReader(store, footers, fetcher)
+            .ExportAsync(result, export.Format, layout.Options.EscapesFormulas == true, null, layout, ct);
         return (rows, await exports.WriteAsync(export.File, content, ct));
     }
 

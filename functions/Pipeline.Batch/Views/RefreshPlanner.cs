@@ -29,6 +29,7 @@ internal sealed class RefreshPlanner(DatasetCatalog datasets, QueryPlanner queri
         var resolved = await resolve(query);
         var analysis = await queries.ForGenerated.AnalyzeAsync(resolved.Spec.Query, [.. resolved.Tables.Select(table => table.Schema)], ct);
         var hasVariants = resolved.Tables.Count > query.Tables.Count;
+        if (query.Spec.Checks?.Quarantining().Count > 0) fullBecause ??= "a check sets rows aside";
         fullBecause ??= hasVariants ? "it uses AT or input_file_name()"
             : resolved.Spec.Query != query.Spec.Query ? "the columns of its PIVOT depend on all rows" : analysis.Obstacle;
         var refresh = new PlannedRefresh(

@@ -34,6 +34,6 @@ internal static class ViewChecks
     }
 
     /// <summary>The CHECK clauses of its definition. A comment ends only with its line.</summary>
-    public static string ToSql(ViewState state) => string.Concat((state.Checks ?? []).Select(check =>
-        check.Contains("--", StringComparison.Ordinal) ? $" CHECK ({check}\n)" : $" CHECK ({check})"));
+    public static string ToSql(ViewState state) => string.Concat((state.Checks ?? []).Select(DataCheck.Parse).Select(check =>
+        DataCheck.WithAction($" CHECK ({check.Text}{(check.Text.Contains("--", StringComparison.Ordinal) ? "\n" : "")})", check.Action)));
 }

@@ -52,6 +52,15 @@ public sealed record DatasetView(
     /// <summary>After an upload without an id, which files in the folder did not join the table, and why; null if there are none.</summary>
     public string? LeftOut { get; init; }
 
+    /// <summary>How its files are loaded, as <c>ALTER TABLE … SET</c> names the options; null if none is set, and in a list.</summary>
+    public IReadOnlyDictionary<string, string>? Options { get; init; }
+
+    /// <summary><c>Stale</c>, <c>Degraded</c> or <c>Failed</c>; null if nothing is wrong with it or its sources.</summary>
+    public string? Health { get; init; }
+
+    /// <summary>What is wrong, as its queries report it; null if nothing is.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>How many files that were copied into its folder have not become rows; null if there are none.</summary>
     public int? UnloadedCount { get; init; }
 

@@ -25,6 +25,9 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
     /// <summary>Why it has failed or is stale.</summary>
     public string? Detail { get; init; }
 
+    /// <summary>What its queries warn of; absent if nothing.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>The latest job that writes it, if that is known.</summary>
     public string? JobId { get; init; }
 
@@ -59,4 +62,7 @@ internal enum LineageState
 
     /// <summary>Something reads or writes it, but it does not exist.</summary>
     Missing,
+
+    /// <summary>It or a source has files that are not loaded, incomplete or duplicates, or does not pass a check.</summary>
+    Degraded,
 }

@@ -116,11 +116,7 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
             return view is null ? null : Jobs.Staleness.FingerprintOf(view) != source.Schema;
         }
 
-        var table = (await _datasets.Relations.FindAsync(source.Dataset, ct)).Table;
-        if (table is null || table.Metadata.Id != source.TableId) return true;
-        // A compaction changes no rows, so a refresh records no version for it.
-        return table.Version != version && (await _datasets.Log.ActionsSinceAsync(table, version, ct))
-            ?.Any(action => action.Add?.DataChange == true || action.Remove?.DataChange == true) != false;
+        return await DataChanges.HaveFollowedAsync(_datasets, source, version, ct);
     }
 
     private Task<LineageNode> ViewAsync(string name, CancellationToken ct)

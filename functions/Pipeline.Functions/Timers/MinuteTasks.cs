@@ -28,6 +28,7 @@ internal sealed partial class MinuteTasks(
             Start<ScheduleFunctions>("StartScheduledJobs", schedules => schedules.StartAsync(timer, client, ct), ct),
             Start<ViewSubscriptions>("RefreshSubscribedViews", views => views.RunAsync(timer, client, ct), ct),
             Start<ArrivalSweep>(ArrivalSweep.Name, sweep => sweep.RunAsync(client, ct), ct),
+            Start<HealthWatch>(nameof(HealthWatch), health => health.RunAsync(client, ct), ct),
             Start(AuditLog.SealTask, () => services.GetRequiredService<AuditLog>().SealAsync(ct), ct),
             Start(nameof(Maintenance), () => services.GetRequiredService<Maintenance>().RunAsync(client, ct), ct),
             Start<MetricsFunctions>("SampleMetrics", metrics => metrics.SampleAsync(timer, client, ct), ct));

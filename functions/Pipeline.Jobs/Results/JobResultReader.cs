@@ -36,7 +36,12 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StorageException">A file of the result is gone or was changed.</exception>
     /// <exception cref="ConflictException">The format cannot hold the result.</exception>
-    public async Task<Stream> ExportAsync(JobOutput output, ResultFormat format, bool forExcel, long? top, CancellationToken cancellationToken)
+    public Task<Stream> ExportAsync(JobOutput output, ResultFormat format, bool forExcel, long? top, CancellationToken cancellationToken) =>
+        ExportAsync(output, format, forExcel, top, ExportLayout.Plain, cancellationToken);
+
+    /// <summary>The same with the layout of a <c>COPY … TO</c>.</summary>
+    internal async Task<Stream> ExportAsync(
+        JobOutput output, ResultFormat format, bool forExcel, long? top, ExportLayout layout, CancellationToken cancellationToken)
     {
         var (files, rows) = (new List<ExportedFile>(), 0L);
         foreach (var path in output.AllFiles().TakeWhile(_ => rows < (top ?? long.MaxValue)))
@@ -48,7 +53,7 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
         }
 
         EnsureHasColumns(output);
-        return await new ResultExport(fetcher, files, (folder, fetched) => OpenResult.Open(folder, output.Columns, fetched))
+        return await new ResultExport(fetcher, files, (folder, own) => OpenResult.Open(folder, output.Columns, own)) { Layout = layout }
             .OpenAsync(format, forExcel, top, cancellationToken);
     }
 

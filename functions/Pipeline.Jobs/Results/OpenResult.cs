@@ -18,6 +18,9 @@ internal sealed class OpenResult : IDisposable
     private OpenResult(TaskFolder folder, DuckDbSession session, IReadOnlyList<ColumnSchema> columns) =>
         (_folder, _session, _declared, _columns) = (folder, session, columns, ParquetCarrier.WithStoredNames(columns));
 
+    /// <summary>How its files are written.</summary>
+    public ExportLayout Layout { get; set; } = ExportLayout.Plain;
+
     private string Output => _folder.File("rows");
 
     /// <summary>Opens it.</summary>
@@ -108,7 +111,7 @@ internal sealed class OpenResult : IDisposable
                 await _session.WriteArrowAsync($"FROM {from}", _declared, Output, cancellationToken);
                 break;
             default:
-                await Spreadsheet.WriteAsync(_session, from, _columns, Output, cancellationToken);
+                await new Spreadsheet(_session, from, _columns, Layout).WriteAsync(Output, cancellationToken);
                 break;
         }
 
@@ -123,15 +126,16 @@ internal sealed class OpenResult : IDisposable
     }
 
     // Excel takes a file for Windows-1252 unless a byte-order mark says otherwise. Where all is ASCII, none is needed, and the file begins behind it.
-    private Task<int> WriteCsvAsync(string from, bool forExcel, PartPlace place, CancellationToken cancellationToken)
+    private async Task<int> WriteCsvAsync(string from, bool forExcel, PartPlace place, CancellationToken cancellationToken)
     {
         var mark = Encoding.UTF8.GetPreamble();
-        return _session.RunAsync($"SELECT {ResultValues.ForText(_columns)} FROM {from}", reader =>
+        var hasFormulas = _columns.Any(column => CsvFormulas.IsFormula(column.Name));
+        var start = await _session.RunAsync($"SELECT {ResultValues.ForText(_columns)} FROM {from}", reader =>
         {
             var encoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: forExcel && place != PartPlace.Later);
             using var writer = new StreamWriter(Output, append: false, encoding, 1 << 16);
             var (fields, isAscii) = (new string?[_columns.Count], _columns.All(c => Ascii.IsValid(c.Name)));
-            var isEscaped = _columns.Select(c => forExcel && CsvFormulas.AppliesTo(c.Type)).ToArray();
+            var isString = _columns.Select(c => CsvFormulas.AppliesTo(c.Type)).ToArray();
             if (place != PartPlace.Later)
                 CsvText.WriteRecord(writer, [.. _columns.Select(c => forExcel ? CsvFormulas.Escape(c.Name) : c.Name)]);
             while (reader.Read())
@@ -139,7 +143,8 @@ internal sealed class OpenResult : IDisposable
                 for (var i = 0; i < fields.Length; i++)
                 {
                     fields[i] = reader.IsDBNull(i) ? null : reader.GetString(i);
-                    if (isEscaped[i]) fields[i] = CsvFormulas.Escape(fields[i]);
+                    hasFormulas |= isString[i] && CsvFormulas.IsFormula(fields[i]);
+                    if (forExcel && isString[i]) fields[i] = CsvFormulas.Escape(fields[i]);
                     isAscii = isAscii && Ascii.IsValid(fields[i]);
                 }
 
@@ -148,6 +153,9 @@ internal sealed class OpenResult : IDisposable
 
             return forExcel && isAscii && place == PartPlace.Whole ? mark.Length : 0;
         }, cancellationToken);
+        if (hasFormulas && !forExcel && Layout.Options.EscapesFormulas is null)
+            ReadWarnings.Add(["The file has strings that a spreadsheet would run as formulas. Add (ESCAPE_FORMULAS true), or false."]);
+        return start;
     }
 
     private Task<bool> WriteLinesAsync(string from, CancellationToken cancellationToken)

@@ -28,6 +28,8 @@ internal sealed class ResultExport(
 
     private long? _rowsLeft;
 
+    public ExportLayout Layout { get; init; } = ExportLayout.Plain;
+
     private bool IsOver => _rowGroups.Count == 0 || _rowsLeft <= 0;
 
     /// <summary>Converts the first part, so that most errors are known before a response starts. A later one is thrown by a read.</summary>
@@ -75,6 +77,7 @@ internal sealed class ResultExport(
 
             var table = open(folder, fetched.ConvertAll(one => one.File.ToFile(one.Local)));
             owner = table;
+            table.Layout = Layout;
             var top = _rowsLeft;
             if (top is not null && _rowGroups.Count > 0) _rowsLeft -= await table.CountAsync(ct);
             var place = IsOver ? PartPlace.Whole : PartPlace.First;

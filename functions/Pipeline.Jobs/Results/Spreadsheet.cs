@@ -1,119 +1,157 @@
 using System.Data.Common;
-using System.Globalization;
-using System.Text.RegularExpressions;
 using Pipeline.Sql;
 using SpreadCheetah;
 using SpreadCheetah.Styling;
 using SpreadCheetah.Worksheets;
+using Book = SpreadCheetah.Spreadsheet;
 
 namespace Pipeline.Jobs;
 
-/// <summary>Writes rows to an Excel workbook with one sheet. Texts are text cells, whatever they begin with; numbers with more digits than
-/// Excel keeps are texts, too, and so are times that it cannot hold.</summary>
-internal static partial class Spreadsheet
+/// <summary>Writes a table of a session to an Excel workbook.</summary>
+/// <param name="session">Has the table.</param>
+/// <param name="table">The table, as FROM names it.</param>
+/// <param name="columns">Its columns.</param>
+/// <param name="layout">Its sheets, widths and formats.</param>
+internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnlyList<ColumnSchema> columns, ExportLayout layout)
 {
-    private const int MostRows = 1_048_576;
-    private const int MostColumns = 16_384;
-    private const int MostCharacters = 32_767;
+    private const int MaxRows = 1_048_576;
+    private const int MaxColumns = 16_384;
+    private const int MaxSheets = 255;
+    private const int MaxSheetName = 31;
+    private const int MinWidth = 9;
+    private const int MaxWidth = 60;
+    private const int WarningWidth = 120;
+    private const string WarningSheet = "Warnings";
 
-    // Of a whole number, Excel keeps fifteen digits.
-    private const long LargestWhole = 999_999_999_999_999;
+    private readonly ExportOptions _options = layout.Options;
 
-    private static readonly DateTime s_first = new(1900, 3, 1);
-    private static readonly string[] s_timeFormats = ["yyyy-MM-dd", "yyyy-MM-dd HH:mm:ss.FFF"];
+    private readonly List<SpreadsheetCells> _columns =
+        [.. columns.Where(column => !NameScope.Same(column.Name, layout.Options.SheetBy ?? "")).Select(one => new SpreadsheetCells(one))];
 
-    /// <summary>Writes a table.</summary>
-    /// <param name="session">Has the table.</param>
-    /// <param name="table">The table, as FROM names it.</param>
-    /// <param name="columns">Its columns.</param>
-    /// <param name="path">The workbook.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="ConflictException">A sheet cannot hold it; the message says why, and which format can.</exception>
-    public static Task<bool> WriteAsync(DuckDbSession session, string table, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
-    {
-        if (columns.Count > MostColumns) throw TooLarge($"{MostColumns:N0} columns", $"{columns.Count:N0}");
-        var types = columns.Select(c => DuckDbType.Parse(c.Type).Name).ToList();
-        var texts = columns.Where((_, i) => !IsTyped(types[i])).ToHashSet();
-        var select = columns.Select(c => texts.Contains(c) ? ResultValues.ForText([c]) : SqlText.Name(c.Name));
-        // Files are written at once where they lie, so that nothing here waits for another thread.
-        return session.RunAsync($"SELECT {string.Join(", ", select)} FROM {table}", reader =>
-        {
-            Write(reader, columns, types, path, cancellationToken).GetAwaiter().GetResult();
-            return true;
-        }, cancellationToken);
-    }
+    private string OnlySheet => _options.Sheet ?? "Result";
+
+    // The name of a row's sheet.
+    private string SheetSql => _options.SheetBy is { } by ? $"CAST({SqlText.Name(by)} AS VARCHAR)" : SqlText.Literal(OnlySheet);
 
     /// <summary>Checks that a sheet has room for so many rows.</summary>
     /// <exception cref="ConflictException">It has not.</exception>
     public static void EnsureHolds(long rows)
     {
-        if (rows >= MostRows) throw TooLarge($"{MostRows - 1:N0} rows below its header", "more");
+        if (rows >= MaxRows) throw TooLarge($"{MaxRows - 1:N0} rows below its header", "more");
     }
 
-    private static async Task Write(DbDataReader reader, IReadOnlyList<ColumnSchema> columns, List<string> types, string path, CancellationToken cancellationToken)
+    public static ConflictException TooLarge(string max, string has) =>
+        new($"An Excel sheet holds at most {max}, but the result has {has}. Use CSV, Parquet or Arrow instead.");
+
+    /// <exception cref="ConflictException">A workbook cannot hold the rows; the message says why, and what to do.</exception>
+    public async Task WriteAsync(string path, CancellationToken ct)
     {
+        if (_columns.Count > MaxColumns) throw TooLarge($"{MaxColumns:N0} columns", $"{_columns.Count:N0}");
+        if (_columns.Count == 0) throw new ConflictException("The sheets would have no column. Select more than that of SHEET_BY.");
+        var sheets = await MeasureAsync(ct);
         await using var file = File.Create(path);
-        await using var workbook = await SpreadCheetah.Spreadsheet.CreateNewAsync(file, new SpreadCheetahOptions { PreserveStringWhitespace = true }, cancellationToken);
-        await workbook.StartWorksheetAsync("Result", new WorksheetOptions { FrozenRows = 1 }, cancellationToken);
-        var bold = new Style();
-        bold.Font.Bold = true;
-        await workbook.AddHeaderRowAsync([.. columns.Select(c => Escape(c.Name))], workbook.AddStyle(bold), cancellationToken);
-        var day = workbook.AddStyle(new Style { Format = NumberFormat.Custom("yyyy-mm-dd") });
-        var time = workbook.AddStyle(new Style { Format = NumberFormat.Custom("yyyy-mm-dd hh:mm:ss") });
-        var cells = new Cell[columns.Count];
+        await using var workbook = await Book.CreateNewAsync(file, new SpreadCheetahOptions { PreserveStringWhitespace = true }, ct);
+        if (layout.Warnings.Count > 0) await WriteWarningsAsync(workbook, ct);
+        foreach (var sheet in sheets)
+        {
+            // UNION ALL BY NAME fills the columns of one sheet with nulls in the others.
+            var shown = Enumerable.Range(0, _columns.Count)
+                .Where(i => sheet.Lengths[i] >= 0 || sheet.Lengths.Max() < 0 || sheets.TrueForAll(other => other.Lengths[i] < 0));
+            await WriteSheetAsync(workbook, sheet, [.. shown], ct);
+        }
+
+        await workbook.FinishAsync(ct);
+    }
+
+    private static StyleId Bold(Book workbook) => workbook.AddStyle(new Style { Font = { Bold = true } });
+
+    private static T? OptionOf<T>(IEnumerable<KeyValuePair<string, T>> options, SpreadsheetCells column) =>
+        options.LastOrDefault(option => NameScope.Same(option.Key, column.Name)).Value;
+
+    // The sheets in the order of their first rows.
+    private async Task<List<Sheet>> MeasureAsync(CancellationToken ct)
+    {
+        var lengths = string.Join(", ", _columns.Select(column => $"length(CAST({SqlText.Name(column.Name)} AS VARCHAR))"));
+        var sheets = new OrderedDictionary<string, Sheet>(StringComparer.OrdinalIgnoreCase);
+        return await session.RunAsync($"SELECT {lengths}, coalesce({SheetSql}, '') FROM {table}", reader =>
+        {
+            while (reader.Read())
+            {
+                var sheet = SheetOf(reader.GetString(_columns.Count), sheets);
+                for (var i = 0; i < _columns.Count; i++)
+                {
+                    if (!reader.IsDBNull(i)) sheet.Lengths[i] = Math.Max(sheet.Lengths[i], reader.GetInt64(i));
+                }
+            }
+
+            return sheets.Count > 0 ? sheets.Values.ToList() : [SheetOf(OnlySheet, sheets)];
+        }, ct);
+    }
+
+    private Sheet SheetOf(string name, OrderedDictionary<string, Sheet> sheets)
+    {
+        if (sheets.TryGetValue(name, out var known) && known.Name == name) return known;
+        if (sheets.Count == MaxSheets) throw new ConflictException($"SHEET_BY makes at most {MaxSheets} sheets. Choose another column.");
+        var isValid = !string.IsNullOrWhiteSpace(name) && name is { Length: <= MaxSheetName } and not (['\'', ..] or [.., '\''])
+            && !name.Any(c => char.IsControl(c) || @"\/?*[]:".Contains(c));
+        if (!isValid || known is not null || NameScope.Same(name, WarningSheet) || NameScope.Same(name, "History"))
+        {
+            throw new ConflictException($"'{SpecValue.Shorten(name)}' cannot name a sheet. A name has 1 to {MaxSheetName} characters "
+                + $@"without \ / ? * [ ] :, is not {WarningSheet} or History, and differs from the others by more than its case.");
+        }
+
+        return sheets[name] = new Sheet(name, [.. _columns.Select(_ => -1L)]);
+    }
+
+    private async Task WriteWarningsAsync(Book workbook, CancellationToken ct)
+    {
+        var options = new WorksheetOptions();
+        options.Column(1).Width = WarningWidth;
+        await workbook.StartWorksheetAsync(WarningSheet, options, ct);
+        await workbook.AddRowAsync([new Cell("The data of this workbook has issues", Bold(workbook))], ct);
+        var wrapped = workbook.AddStyle(new Style { Alignment = { WrapText = true } });
+        foreach (var warning in layout.Warnings) await workbook.AddRowAsync([new Cell(SpreadsheetCells.Escape(warning), wrapped)], ct);
+    }
+
+    private async Task WriteSheetAsync(Book workbook, Sheet sheet, List<int> indexes, CancellationToken ct)
+    {
+        var shown = indexes.ConvertAll(i => _columns[i]);
+        var options = new WorksheetOptions { FrozenRows = 1 };
+        foreach (var (place, i) in indexes.Index()) options.Column(place + 1).Width = WidthOf(_columns[i], sheet.Lengths[i]);
+        await workbook.StartWorksheetAsync(sheet.Name, options, ct);
+        await workbook.AddHeaderRowAsync([.. shown.Select(column => SpreadsheetCells.Escape(column.Name))], Bold(workbook), ct);
+        var rows = $"(FROM {table} WHERE {SheetSql} = {SqlText.Literal(sheet.Name)})";
+        // Files are written at once where they lie, so that nothing here waits for another thread.
+        await session.RunAsync($"SELECT {string.Join(", ", shown.Select(column => column.Sql))} FROM {rows}", reader =>
+        {
+            WriteRowsAsync(workbook, reader, shown, ct).GetAwaiter().GetResult();
+            return true;
+        }, ct);
+    }
+
+    private async Task WriteRowsAsync(Book workbook, DbDataReader reader, List<SpreadsheetCells> shown, CancellationToken ct)
+    {
+        var styles = shown.Select(column => OptionOf(_options.NumberFormats, column) ?? column.DefaultFormat)
+            .Select(format => format is null ? null : workbook.AddStyle(new Style { Format = NumberFormat.Custom(format) })).ToList();
+        var cells = new Cell[shown.Count];
         for (var row = 2; reader.Read(); row++)
         {
             EnsureHolds(row - 1);
             for (var i = 0; i < cells.Length; i++)
-            {
-                cells[i] = reader.IsDBNull(i) ? default : (types[i], reader.GetValue(i)) switch
-                {
-                    ("DECIMAL", string number) => DecimalCell(number),
-                    ("DATE", string date) => TimeCell(date, day),
-                    ("TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS", string timestamp) => TimeCell(timestamp, time),
-                    var (_, value) => CellOf(value, columns[i].Name, row),
-                };
-            }
-
-            await workbook.AddRowAsync(cells, cancellationToken);
+                cells[i] = reader.IsDBNull(i) ? default : shown[i].Of(reader.GetValue(i), styles[i], row);
+            await workbook.AddRowAsync(cells, ct);
         }
-
-        await workbook.FinishAsync(cancellationToken);
     }
 
-    private static bool IsTyped(string type) => type is "BOOLEAN" or "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "UTINYINT" or "USMALLINT" or "UINTEGER" or "FLOAT" or "DOUBLE"
-        or "VARCHAR";
-
-    private static Cell CellOf(object value, string column, int row) => value switch
+    // A number that does not fit is shown as ####, so there is room for separators and for what its format adds.
+    private long WidthOf(SpreadsheetCells column, long length)
     {
-        bool truth => new Cell(truth),
-        double number => double.IsFinite(number) ? new Cell(number) : TextOf(number),
-        float number => float.IsFinite(number) ? new Cell(number) : TextOf(number),
-        string text => text.Length <= MostCharacters ? new Cell(Escape(text))
-            : throw TooLarge($"{MostCharacters:N0} characters in a cell", $"{text.Length:N0} in column '{column}', row {row:N0}"),
-        IConvertible whole => whole.ToInt64(CultureInfo.InvariantCulture) is var number and >= -LargestWhole and <= LargestWhole ? new Cell(number) : TextOf(whole),
-        _ => TextOf(value),
-    };
+        if (OptionOf(_options.Widths, column) is > 0 and var given) return given;
+        var formatted = (length * 4 / 3) + ((OptionOf(_options.NumberFormats, column)?.Length ?? 0) / 2);
+        return Math.Clamp(Math.Max(column.Name.Length, formatted) + 2, MinWidth, MaxWidth);
+    }
 
-    private static Cell DecimalCell(string text) =>
-        decimal.TryParse(text, CultureInfo.InvariantCulture, out var number) && HasFewDigits(number)
-            && number.ToString(CultureInfo.InvariantCulture) == text ? new Cell(number) : new Cell(text);
-
-    // Excel has neither infinity nor microseconds.
-    private static Cell TimeCell(string text, StyleId style) =>
-        DateTime.TryParseExact(text, s_timeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at) && at >= s_first
-            ? new Cell(at, style) : new Cell(text);
-
-    // XML lacks control characters, so Excel writes them as _x0001_, and reads whatever looks so in the same way.
-    private static string Escape(string text) => NeedsEscape().Replace(text, match => $"_x{(int)match.Value[0]:X4}_");
-
-    [GeneratedRegex(@"[\x00-\x08\x0B-\x1F\uFFFE\uFFFF]|_(?=x[0-9A-Fa-f]{4}[_\x00-\x08\x0B-\x1F\uFFFE\uFFFF])")]
-    private static partial Regex NeedsEscape();
-
-    private static Cell TextOf(object value) => new(Convert.ToString(value, CultureInfo.InvariantCulture));
-
-    private static bool HasFewDigits(decimal number) => (decimal.GetBits(number) is [var low, var middle, 0, _]) && (((ulong)(uint)middle << 32) | (uint)low) <= LargestWhole;
-
-    private static ConflictException TooLarge(string most, string has) =>
-        new($"An Excel sheet holds at most {most}, but the result has {has}. Use CSV, Parquet or Arrow instead.");
+    /// <param name="Name">Its name.</param>
+    /// <param name="Lengths">The characters of each column's longest value in it; -1 if all are null.</param>
+    private sealed record Sheet(string Name, long[] Lengths);
 }

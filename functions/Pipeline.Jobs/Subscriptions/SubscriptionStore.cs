@@ -21,7 +21,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
     {
         var all = new List<Subscription>();
         foreach (var stored in await ListUnparsedAsync(cancellationToken))
-            all.Add(await ReadAsync(stored.Name, stored.Json, stored.ETag, cancellationToken));
+            all.Add(await ReadAsync(stored.Name, stored.Json, stored.ETag, cancellationToken) with { StoredAt = stored.StoredAt });
         return all;
     }
 
@@ -42,6 +42,19 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
     public Task SubmitAsync(DurableTaskClient client, Subscription subscription, string id, CancellationToken cancellationToken) =>
         _owners.RunAsync(subscription, () => jobs.SubmitAsync(client, subscription.Json, id, cancellationToken), cancellationToken);
 
+    /// <summary>Lists the job that a subscription could not start as a failed one.</summary>
+    public async Task ListAsFailedAsync(
+        DurableTaskClient client, Subscription subscription, string id, DateTimeOffset now, CancellationToken ct)
+    {
+        if (await client.GetInstanceAsync(id, ct) is not null) return;
+        // Grants protect the subscription's error, but could not protect that of a job without a spec.
+        var error = new JobError(
+            "A subscription could not start this job.", RejectedJobOrchestrator.TaskName,
+            Advice: "'pipeline subscriptions' has the reason.");
+        var rejected = new RejectedJobs(jobs, client, now) { Owner = (await _owners.FindAsync(subscription, ct))?.Owner };
+        await rejected.AddAsync(id, SpecValue.Shorten(subscription.Name), subscription.Kind ?? "batch", error, ct);
+    }
+
     private async Task<List<Subscription>> ListUnparsedAsync(CancellationToken cancellationToken)
     {
         var all = new List<Subscription>();
@@ -53,7 +66,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
             var json = blob.Length > SpecJson.MaxBytes ? Encoding.UTF8.GetBytes(new string(' ', SpecJson.MaxBytes + 1))
                 : await store.TryReadAllAsync(blob.Container, blob.Path, cancellationToken);
             if (json is not null)
-                all.Add(new Subscription(blob.Path[Folder.Length..^Extension.Length], blob.Path, blob.ETag, json));
+                all.Add(new(blob.Path[Folder.Length..^Extension.Length], blob.Path, blob.ETag, json) { StoredAt = blob.LastModified });
         }
         return all;
     }
@@ -147,6 +160,8 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
 /// <summary>A stored subscription.</summary>
 internal sealed record Subscription(string Name, string Path, string ETag, ReadOnlyMemory<byte> Json)
 {
+    public DateTimeOffset StoredAt { get; init; }
+
     public string? Kind { get; init; }
 
     public IReadOnlyList<string> Reads { get; init; } = [];
@@ -158,6 +173,9 @@ internal sealed record Subscription(string Name, string Path, string ETag, ReadO
 
     /// <summary>The datasets whose changes start it. Its own outputs are not among them.</summary>
     public IReadOnlyList<string> Triggers => [.. Reads.Except(Writes)];
+
+    /// <summary>Whether a job was started for an upload manifest.</summary>
+    public static bool IsJobId(string id) => id.Split('-') is ["sub", var hash] && hash.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Why it must not run: it has no trigger, or its output leads back to one through other subscriptions.</summary>
     public SpecFault? FaultAmong(IReadOnlyList<Subscription> all)

@@ -36,7 +36,7 @@ internal sealed record Notification(
     public static Notification OfFailure(JobView job)
     {
         if (job is not { Progress.Stage: RejectedJobOrchestrator.TaskName, Error.Task: RejectedJobOrchestrator.TaskName, Tasks: null }
-            || InboxFunctions.IsJobId(job.Id))
+            || InboxFunctions.IsJobId(job.Id) || Subscription.IsJobId(job.Id))
             return Of(job);
         // The id of a scheduled job is its schedule's name and a time.
         var schedule = job.Id[..job.Id.LastIndexOf('-')];
@@ -64,6 +64,11 @@ internal sealed record Notification(
             Fingerprint.Of($"table/{table}/{freshness.Target}/{since.UtcTicks}"), "table.stale", since,
             $"Pipeline table {WithoutMarkup(table)} misses its freshness target.", table, "freshness", freshness.Alarm);
     }
+
+    public static Notification OfUnhealthy(string table, HealthState state, List<HealthIssue> issues, DateTimeOffset now) => new(
+        Fingerprint.Of([$"health/{table}/{now.UtcDateTime.Date.Ticks}", .. issues.Select(issue => issue.Detail)]), "table.unhealthy", now,
+        $"Pipeline table {WithoutMarkup(table)} has the state {state}.", table, $"{state}",
+        string.Join('\n', issues.Select(issue => $"{(issue.Table == table ? "It" : "A source")} {issue.Cause.Predicate}.").Distinct()));
 
     public static Notification Of(string stream, StreamAlarm alarm) => new(
         Fingerprint.Of($"stream/{stream}/{alarm.Kind}/{alarm.Since.UtcTicks}"), "stream.alarm", alarm.Since,

@@ -9,8 +9,8 @@ namespace Pipeline.Monitoring;
 
 /// <summary>
 /// Calls a webhook, at least once, for each failed job, schedule that could not start its job, stream alarm, member that is down and role
-/// that nobody holds, for each table that misses its freshness target, and for each schedule or subscription that is paused because
-/// of its owner.
+/// that nobody holds, for each table that misses its freshness target or is unhealthy, and for each schedule or subscription that is
+/// paused because of its owner.
 /// </summary>
 /// <remarks>It polls, so a failure is reported even if the instance that saw it has died. A stored cursor says what was sent.</remarks>
 internal sealed partial class Notifier(
@@ -23,6 +23,7 @@ internal sealed partial class Notifier(
     private const string Streams = "stream/";
     private const string Cluster = "cluster/";
     private const string Tables = "table/";
+    private const string Health = "health/";
 
     // Covers clock skew, and failures that the task hub lists late.
     private static readonly TimeSpan s_overlap = TimeSpan.FromMinutes(10);
@@ -41,6 +42,13 @@ internal sealed partial class Notifier(
             AddAlarms(current, name, state, cursor);
         foreach (var (name, freshness) in sample.Tables?.Where(table => table.Value.Alarm is not null) ?? [])
             current[Tables + name] = Notification.OfStale(name, freshness, time.GetUtcNow());
+        foreach (var (name, issues) in sample.Health?.AsEnumerable() ?? [])
+        {
+            // Being behind for a while is normal.
+            if (HealthIssue.StateOf(name, issues) is > HealthState.Stale and var state)
+                current[$"{Health}{name}/{state}"] = Notification.OfUnhealthy(name, state, issues, time.GetUtcNow());
+        }
+
         foreach (var member in sample.Cluster?.Members.Where(member => member.Status == MemberStatus.Down) ?? [])
             current[$"{Cluster}member/{member.Name}"] = Notification.Of(member);
         foreach (var role in sample.Cluster?.Roles.Where(role => role.Members == 0) ?? [])
@@ -80,6 +88,7 @@ internal sealed partial class Notifier(
     private static bool Covers(AppSample sample, string key) => key[..(key.IndexOf('/', StringComparison.Ordinal) + 1)] switch
     {
         Cluster => sample.Cluster is not null,
+        Health => sample.Health is not null,
         Tables => sample.Tables is not null,
         Streams => sample.Streams is { } streams && (!streams.TryGetValue(key.Split('/')[1], out var state) || state is not null),
         _ => sample.Jobs is not null,

@@ -15,6 +15,9 @@ internal sealed record AppSample(JobSample? Jobs, IReadOnlyDictionary<string, St
 {
     /// <summary>The tables that have a freshness target.</summary>
     public IReadOnlyDictionary<string, FreshnessView>? Tables { get; init; }
+
+    /// <summary>The issues of the tables whose health is reported.</summary>
+    public IReadOnlyDictionary<string, List<HealthIssue>>? Health { get; init; }
 }
 
 /// <summary>
@@ -44,6 +47,8 @@ internal sealed class Sampler(
         await TryAsync(async () => sample = sample with { Streams = await streams.ReadAsync(ct) });
         if (target is not null || otlp.Metrics)
             await TryAsync(async () => sample = sample with { Tables = await freshness.ReadAsync(ct) });
+        if (target is not null && services.GetService<DatasetCatalog>() is { } datasets)
+            await TryAsync(async () => sample = sample with { Health = await new TableHealth(datasets).FindWatchedAsync(ct) });
         if (services.GetService<IClusterDirectory>() is { } cluster && (target is not null || otlp.Metrics))
             await TryAsync(async () => sample = sample with { Cluster = await cluster.GetAsync(ct) });
 

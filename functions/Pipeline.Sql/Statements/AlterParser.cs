@@ -5,7 +5,7 @@ internal sealed class AlterParser(SqlTokens tokens)
 {
     private const string Actions =
         "It can add, drop, rename and alter columns, add and drop constraints, CLUSTER BY, RENAME TO and SET SCHEMA, "
-        + "and SET or UNSET a SCHEDULE or FRESHNESS.";
+        + "SET or RESET (options), and SET or UNSET a SCHEDULE or FRESHNESS.";
 
     private const string ViewActions =
         "It can RENAME TO and SET SCHEMA, and SET or UNSET a SCHEDULE or FRESHNESS. To change the query, write CREATE OR REPLACE.";
@@ -53,6 +53,7 @@ internal sealed class AlterParser(SqlTokens tokens)
         if (tokens.Accept("ADD")) return Add(target);
         if (tokens.Accept("DROP")) return Drop(target);
         if (tokens.Accept("ALTER")) return AlterColumn(target);
+        if (tokens.At("SET (") || tokens.At("RESET (")) return Options(target);
         if (tokens.Accept("CLUSTER BY"))
         {
             var columns = tokens.Accept("NONE") ? [] : tokens.List(tokens.ColumnName);
@@ -64,6 +65,14 @@ internal sealed class AlterParser(SqlTokens tokens)
         var column = tokens.ColumnName();
         tokens.Expect("TO");
         return new CatalogStatement(target, CatalogAction.RenameColumn) { Column = column, NewName = tokens.ColumnName() };
+    }
+
+    private CatalogStatement Options(string target)
+    {
+        var resets = tokens.At("RESET");
+        tokens.Skip();
+        _columns.Edits.AddRange(tokens.List(() => resets ? SetOption.ParseName(tokens) : SetOption.Parse(tokens)));
+        return new CatalogStatement(target, CatalogAction.Redefine);
     }
 
     private CatalogStatement Add(string target)

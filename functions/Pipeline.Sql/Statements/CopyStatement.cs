@@ -3,8 +3,8 @@ namespace Pipeline.Sql;
 /// <summary><c>COPY (query) TO 'CONNECTION:FILE'</c>: a query whose rows are exported.</summary>
 /// <param name="Query">The SELECT, at its place in the statement.</param>
 /// <param name="Target">The file, or the parameter that names it, with its dollar sign.</param>
-/// <param name="Format">In lower case; null to take it from the file's extension.</param>
-internal sealed record CopyStatement(string Query, string Target, string? Format) : SqlStatement
+/// <param name="Options">How the file is written.</param>
+internal sealed record CopyStatement(string Query, string Target, ExportOptions Options) : SqlStatement
 {
     /// <summary>The parameter that names the file; null for none.</summary>
     public string? Parameter => Target is ['$', .. var name] ? name : null;
@@ -21,8 +21,8 @@ internal sealed record CopyStatement(string Query, string Target, string? Format
         var target = tokens.Peek() is ['$', _, ..] ? tokens.Until("a parameter", "(", "WITH").Text
             : tokens.Peek() is ['\'', ..] ? tokens.Name("a file") : throw tokens.Unexpected("a file, such as 'lake:exports/sales.csv'");
         tokens.Accept("WITH");
-        var format = tokens.At("(") ? tokens.List(() => Option(tokens)).LastOrDefault(found => found is not null) : null;
-        return tokens.AtEnd ? new CopyStatement(query, target, format) : throw tokens.Unexpected("the end of the statement");
+        var options = tokens.At("(") ? ExportOptions.Parse(tokens) : ExportOptions.None;
+        return tokens.AtEnd ? new CopyStatement(query, target, options) : throw tokens.Unexpected("the end of the statement");
     }
 
     /// <summary>The parameters without one that only names the file.</summary>
@@ -38,8 +38,4 @@ internal sealed record CopyStatement(string Query, string Target, string? Format
         tokens.Expect(")");
         return query;
     }
-
-    private static string? Option(SqlTokens tokens) => tokens.Accept("FORMAT") ? tokens.Name("csv or parquet").ToLowerInvariant()
-        : tokens.Accept("HEADER TRUE") || (tokens.Peek(1) is "," or ")" && tokens.Accept("HEADER")) ? null
-        : throw tokens.Error("The only option of COPY is FORMAT csv or FORMAT parquet. A CSV file has commas and a header.");
 }

@@ -74,6 +74,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         tokens.Accept("USING DELTA");
         var partitionBy = PartitionBy();
         var clusterBy = tokens.Accept("CLUSTER BY") ? tokens.List(tokens.ColumnName) : [];
+        if (tokens.Peek(1) == "(" && tokens.Accept("WITH")) definition.Edits.AddRange(tokens.List(() => SetOption.Parse(tokens)));
         if (tokens.Accept("COMMENT")) definition.Edits.Add(new SetComment(null, CommentParser.Text(tokens)));
         var timing = new TimingParser(tokens).Clauses();
         tokens.Accept("ON COMMIT PRESERVE ROWS");
@@ -108,8 +109,9 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         while (tokens.Accept("CHECK"))
         {
             tokens.Expect("(");
-            checks.Add(tokens.Until("a condition").Text);
+            var condition = tokens.Until("a condition").Text;
             tokens.Expect(")");
+            checks.Add(DataCheck.WithAction(condition, DataCheck.ParseAction(tokens)));
         }
 
         var timing = new TimingParser(tokens).Clauses();

@@ -11,6 +11,7 @@ namespace Pipeline.Sql;
 [JsonDerivedType(typeof(SetDefault), "setDefault")]
 [JsonDerivedType(typeof(SetIdentity), "setIdentity")]
 [JsonDerivedType(typeof(SetComment), "setComment")]
+[JsonDerivedType(typeof(SetOption), "setOption")]
 internal abstract record TableEdit;
 
 /// <summary>PRIMARY KEY, UNIQUE or a unique index.</summary>
@@ -42,6 +43,21 @@ internal sealed record SetDefault(string Column, string? Value) : TableEdit;
 
 /// <summary>GENERATED … AS IDENTITY, or a type such as SERIAL.</summary>
 internal sealed record SetIdentity(string Column, bool IsAlways) : TableEdit;
+
+/// <summary>An option of <c>SET (…)</c> or <c>WITH (…)</c>, or of <c>RESET (…)</c> if the value is null.</summary>
+internal sealed record SetOption(string Name, string? Value) : TableEdit
+{
+    /// <summary>Parses <c>name = 'value'</c>.</summary>
+    public static SetOption Parse(SqlTokens tokens)
+    {
+        var option = ParseName(tokens);
+        tokens.Expect("=");
+        var isString = tokens.Peek().StartsWith('\'');
+        return option with { Value = isString ? tokens.Name("a value") : tokens.Until("a value", ",").Text };
+    }
+
+    public static SetOption ParseName(SqlTokens tokens) => new(tokens.Name("an option").ToLowerInvariant(), null);
+}
 
 /// <summary>COMMENT ON.</summary>
 /// <param name="Column">The column; null for the table.</param>

@@ -17,6 +17,7 @@ internal enum UnloadedCause
     NoSuccessMarker,
     NotInManifest,
     NotInLog,
+    Missing,
 }
 
 /// <summary>One version of a file that has not become rows.</summary>
@@ -26,10 +27,15 @@ internal enum UnloadedCause
 /// <param name="Since">When that was first seen.</param>
 internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cause, DateTimeOffset Since)
 {
+    public const string MissingFileRemedy = "Copy it there again, or remove its rows with 'pipeline datasets delete NAME --file PATH'.";
+
     private const int MaxErrorLength = 1_000;
 
     /// <summary>The error, which may quote the file's values; null if the cause says all.</summary>
     public string? Error { get; init => field = value?.Length > MaxErrorLength ? $"{value[..(MaxErrorLength - 1)]}…" : value; }
+
+    /// <summary>For a rejected file, the <see cref="LoadOptions.RevisionOf">rules</see> that it did not fit.</summary>
+    public string? Revision { get; init; }
 
     /// <summary>Whether the file was deleted, as it has real values of a pseudonymised dataset.</summary>
     public bool IsDeleted { get; init; }
@@ -51,6 +57,7 @@ internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cau
             "It is corrupt or does not fit the table, and was deleted because the dataset is pseudonymised.",
             "Run 'preview' on your copy, correct it and copy it again."),
         UnloadedCause.Rejected => ("It is corrupt or does not fit the table.", "Copy a corrected file over it, or delete it."),
+        UnloadedCause.Missing => ("It is a data file of the table, and was deleted from its folder.", MissingFileRemedy),
         UnloadedCause.ImportFailed => ("Its import job failed or was cancelled.", "Restart that job, or copy the file again."),
         UnloadedCause.UploadIncomplete => ("Its upload was never completed.", "Upload it again, or delete it."),
         UnloadedCause.UnknownFormat => (

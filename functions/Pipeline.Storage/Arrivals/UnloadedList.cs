@@ -12,9 +12,6 @@ namespace Pipeline.Storage;
 /// <param name="Entries">The entries by path.</param>
 internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDictionary<string, UnloadedEntry> Entries)
 {
-    /// <summary>What each warning about such files starts with.</summary>
-    public const string WarningStart = "Rows may be missing: ";
-
     private const int MaxShownName = 100;
 
     public static string PathOf(string dataset) => $"{dataset}/_imports/unloaded.jsonl";
@@ -44,24 +41,18 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
         }
     }
 
-    /// <summary>The warnings of a query or a job about the tables that it reads; null if there are none. They quote no values.</summary>
-    public static async Task<IReadOnlyList<string>?> WarningsAsync(IObjectStore store, DataUse use, CancellationToken ct)
+    /// <summary>A summary of a dataset's list that quotes no values; null if it is empty.</summary>
+    public static async Task<string?> SummarizeAsync(IObjectStore store, string dataset, CancellationToken ct)
     {
-        var datasets = use.InputDatasets.Except(use.OutputDatasets).Where(ObjectName.IsSegment);
-        return ReadWarnings.Join(null, [.. (await Task.WhenAll(datasets.Select(WarningAsync))).OfType<string>()]);
-
-        async Task<string?> WarningAsync(string dataset)
-        {
-            if (await store.FindAsync(DatasetFolders.Container, PathOf(dataset), ct) is null) return null;
-            // The user may have no right to the table itself.
-            if (use.ViewSources.Contains(DataUse.Dataset(dataset)))
-                return $"{WarningStart}a view reads a table with copied files that are not loaded. 'pipeline datasets' lists them.";
-            if (await ReadFirstAsync(store, dataset, 1, ct) is not (var count, [var first])) return null;
-            var name = string.Concat(first.Path[(first.Path.LastIndexOf('/') + 1)..].EnumerateRunes().Take(MaxShownName));
-            var (reason, remedy) = first.Explain();
-            return $"{WarningStart}{Describe(dataset, count)}. '{name}': {reason} {remedy} 'pipeline datasets {dataset}' has the details.";
-        }
+        if (await ReadFirstAsync(store, dataset, 1, ct) is not (var count, [var first])) return null;
+        var name = string.Concat(first.Path[(first.Path.LastIndexOf('/') + 1)..].EnumerateRunes().Take(MaxShownName));
+        var (reason, remedy) = first.Explain();
+        return $"{Describe(dataset, count)}. '{name}': {reason} {remedy} 'pipeline datasets {dataset}' has the details.";
     }
+
+    /// <summary>Whether a dataset has a list. A statement asks the store once.</summary>
+    public static Task<bool> ExistsAsync(IObjectStore store, RelationCatalog relations, string dataset, CancellationToken ct) =>
+        relations.OnceAsync(dataset, nameof(UnloadedList), async () => await LakeListing.FindAsync(store, PathOf(dataset), ct) is not null);
 
     /// <summary>Such as: 2 files in the folder of 'sales' are not loaded.</summary>
     public static string Describe(string dataset, int count) => count == 1 ? $"1 file in the folder of '{dataset}' is not loaded"

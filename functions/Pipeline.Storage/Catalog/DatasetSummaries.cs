@@ -88,12 +88,12 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
 
         var finding = _relations.FindOrUnreadableAsync(name, ct);
         var marker = LakeListing.FindAsync(_store, SuccessMarkerOf(name), ct);
-        var unloaded = LakeListing.FindAsync(_store, UnloadedList.PathOf(name), ct);
+        var unloaded = UnloadedList.ExistsAsync(_store, _relations, name, ct);
         await Task.WhenAll(finding, marker, unloaded);
         var relation = await finding;
         var isDefinition = relation.Table is null && (await _relations.ProbeAsync(name, ct)).ViewFile is not null;
         if (relation is MissingRelation || isDefinition)
-            return new DatasetSummary(name, null, await unloaded is not null) { IsDefinition = isDefinition };
+            return new DatasetSummary(name, null, await unloaded) { IsDefinition = isDefinition };
         if (relation.Table is { HasSchema: true } table)
         {
             var bytes = table.Files.Values.Sum(file => file.Size);
@@ -102,7 +102,7 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
                 Comment = table.Metadata.Description,
                 Closed = await marker is not null,
             };
-            return new DatasetSummary(name, dataset, await unloaded is not null);
+            return new DatasetSummary(name, dataset, await unloaded);
         }
 
         var files = LakeListing.ListAsync(_store, name, ct);

@@ -42,7 +42,8 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
     private static TableChange Redefine(DeltaSnapshot table, CatalogStatement statement)
     {
         var isComment = statement.Action == CatalogAction.Comment;
-        var change = new TableChange(statement.Operation) { Columns = isComment ? null : [], KeepsAutoCommit = isComment };
+        var keepsAutoCommit = isComment || statement.SetsOnlyOptions();
+        var change = new TableChange(statement.Operation) { Columns = isComment ? null : [], KeepsAutoCommit = keepsAutoCommit };
         TableRules.EnsureWritable(table, change);
         return change;
     }
@@ -70,7 +71,12 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
         if (await ObstacleAsync(table, column, statement, type, ct) is { } obstacle)
             throw new StorageException($"Cannot change column '{column.Name}' of dataset '{table.Dataset}': {obstacle}.");
         if (statement.Action == CatalogAction.WidenColumn)
-            return type == column.SqlType ? null : change with { Columns = [new ColumnSchema(column.Name, type!)] };
+        {
+            change = change with { Columns = [new ColumnSchema(column.Name, type!)] };
+            if (BecomesDecimal(column, type!)) change = change with { Retyped = [column.Name], Narrows = true };
+            return type == column.SqlType ? null : change;
+        }
+
         return statement.NewName is { } newName && Find(table, newName) is { } other && other != column ? throw Taken(table, newName)
             : change with { Removal = new ColumnRemoval(column.Name, statement.NewName) };
     }
@@ -86,7 +92,7 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
         if (type is not null)
         {
             var common = CommonType.Of(column.SqlType, type);
-            return common == type ? null : $"{type} cannot hold every {column.SqlType}. "
+            return common == type || BecomesDecimal(column, type) ? null : $"{type} cannot hold every {column.SqlType}. "
                 + (common is null || common == column.SqlType ? $"{Replace}, and cast it there" : $"Use {common}");
         }
 
@@ -99,6 +105,10 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
         return statement.NewName is null && table.Columns.Count == partitions.Count + 1
             ? "no column would be left for the data files. Drop the table instead" : null;
     }
+
+    // Amounts in text files are inferred as DOUBLE, or as BIGINT while they are whole.
+    private static bool BecomesDecimal(DeltaColumn column, string type) =>
+        column.SqlType is "DOUBLE" or "FLOAT" or "BIGINT" && DuckDbType.Parse(type).Name == "DECIMAL";
 
     private static DeltaColumn? Find(DeltaSnapshot table, string name) =>
         table.Columns.FirstOrDefault(column => NameScope.Same(column.Name, name));

@@ -45,8 +45,8 @@ internal static class RowOrigins
         return [.. parts.Select(part => (AsUploaded(part.Name ?? own), part.Rows))];
     }
 
-    // A converted file is stored as NAME.csv.parquet.
-    private static string AsUploaded(string name) =>
+    /// <summary>The name under which a file was delivered. A converted one is stored as <c>NAME.csv.parquet</c>.</summary>
+    public static string AsUploaded(string name) =>
         name.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal) && name[..^DatasetFolders.Extension.Length] is var inner
             && (TableFile.Is(inner) || DatasetFolders.IsFileByName(inner)) ? LineTable.SourceName(inner) : name;
 }

@@ -48,7 +48,8 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
                 && !TableConstraints.Of(latest).Except(TableConstraints.Of(past)).All.Any(),
             Transactions = [.. latest.Transactions.Values.Where(txn => txn.AppId.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal))
                 .Select(txn => txn with { Version = ReadPosition.Stored(past, txn.AppId) })
-                .Where(txn => txn.Version != ReadPosition.Stored(latest, txn.AppId))],
+                .Where(txn => txn.Version != ReadPosition.Stored(latest, txn.AppId)),
+                .. FileRecords.ReplaceAll(latest, FileRecords.Of(past).Values)],
         };
         var hasSameSources = TableLineage.Of(latest.Metadata).Sources.Where(source => source.EndedAt is null).SequenceEqual(sources);
         return isSameSchema && hasSameSources && change is { Added: [], Removed: [], Transactions: [] } ? null : change;

@@ -6,6 +6,13 @@ namespace Pipeline.Storage;
 /// <param name="AddsColumns">Whether it gains the columns that only files have. All rows of all files are read to find them.</param>
 internal sealed record LoadTarget(IReadOnlyList<DatasetColumn> Columns, KnownColumns Known, bool AddsColumns)
 {
+    /// <summary>Whether a file must have every column that has no default.</summary>
+    public bool NeedsAllColumns { get; init; }
+
+    /// <summary>The error for a file that has not.</summary>
+    public static StorageException LacksColumns(string path, IReadOnlyList<string> missing) => new(
+        $"'{ConnectedStore.FileOf(path)}' lacks {FileNames.Some(missing)}. Correct it, or change the table's option missing_columns.");
+
     /// <summary>The error for columns that the table lacks.</summary>
     public static StorageException UnknownColumns(string source, IReadOnlyList<string> unknown, IEnumerable<string> known) => new(
         $"The target table has no column {FileNames.Some(unknown)}, which '{source}' has.{NearestName.Hint(unknown[0], known)} "

@@ -11,20 +11,10 @@ internal static partial class RowFileOptions
     {
         try
         {
-            return text.Split('&', StringSplitOptions.RemoveEmptyEntries).Aggregate(TextOptions.None, (all, one) => one.Split('=', 2) switch
-            {
-                ["types", var types] => all with { Types = TextOptions.ReadTypes(types) },
-                ["decimal", ("point" or "comma") and var mark] => all with { Decimal = Enum.Parse<DecimalMark>(mark, ignoreCase: true) },
-                ["dateOrder", ("dmy" or "mdy") and var order] => all with { DateOrder = Enum.Parse<DateOrder>(order, ignoreCase: true) },
-                ["keep", var keep] => all with { Keep = TextOptions.ReadKeep(keep) },
-                ["header", var line] when int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var header) =>
-                    all with { Header = header },
-                ["encoding", var encoding] => all with { Encoding = encoding },
-                ["separator", "tab"] => all with { Separator = '\t' },
-                ["separator", [var separator]] => all with { Separator = separator },
-                _ => throw new FormatException($"'{one}' is not a valid option. Use types=COLUMN=TYPE,…, decimal=point or comma, "
-                    + "dateOrder=dmy or mdy, header=LINE, separator=CHARACTER, encoding=NAME or keep=all."),
-            });
+            return text.Split('&', StringSplitOptions.RemoveEmptyEntries).Aggregate(TextOptions.None, (all, one) =>
+                (one.Split('=', 2) is [var name, var value] ? With(all, name, value) : null)
+                ?? throw new FormatException($"'{one}' is not a valid option. Use types=COLUMN=TYPE,…, decimal=point or comma, "
+                    + "dateOrder=dmy or mdy, header=LINE, separator=CHARACTER, encoding=NAME or keep=all."));
         }
         catch (FormatException e)
         {
@@ -32,9 +22,27 @@ internal static partial class RowFileOptions
         }
     }
 
+    /// <summary>The options with one more; null if that is not valid.</summary>
+    /// <exception cref="FormatException">An item of a list is not valid.</exception>
+    public static TextOptions? With(TextOptions all, string name, string value) => (name, value) switch
+    {
+        ("types", _) => all with { Types = TextOptions.ReadTypes(value) },
+        ("decimal", "point" or "comma") => all with { Decimal = Enum.Parse<DecimalMark>(value, ignoreCase: true) },
+        ("dateOrder", "dmy" or "mdy") => all with { DateOrder = Enum.Parse<DateOrder>(value, ignoreCase: true) },
+        ("keep", _) => all with { Keep = TextOptions.ReadKeep(value) },
+        ("header", _) when int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var line) => all with { Header = line },
+        ("encoding", _) => all with { Encoding = value },
+        ("separator", "tab") => all with { Separator = '\t' },
+        ("separator", [var separator]) => all with { Separator = separator },
+        _ => null,
+    };
+
+    /// <summary>A message without its remarks on how a request spells an option.</summary>
+    public static string WithoutHttpOptions(string message) => HttpOption().Replace(message, "");
+
     /// <summary>Respells the options that a message recommends: <c>--keep spaces</c> is <c>?keep=spaces</c>.</summary>
     public static string Respell(string message) => CommandLineOption().Replace(
-        HttpOption().Replace(message, "").Replace("--date-order", "--dateOrder", StringComparison.Ordinal), "?$1=$2");
+        WithoutHttpOptions(message).Replace("--date-order", "--dateOrder", StringComparison.Ordinal), "?$1=$2");
 
     [GeneratedRegex(@"(?<= )--(types|decimal|dateOrder|header|separator|encoding|keep) '?([^\s']+)'?")]
     private static partial Regex CommandLineOption();

@@ -26,6 +26,10 @@ internal sealed record RowFileVersion(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? WithDefault { get; init; }
 
+    /// <inheritdoc cref="LoadTarget.NeedsAllColumns"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsAllColumns { get; init; }
+
     public KeepOptions Keep { get; init; }
 
     public int? Header { get; init; }

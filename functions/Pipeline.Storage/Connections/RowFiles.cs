@@ -24,6 +24,7 @@ internal static class RowFiles
         {
             OfTarget = target is null ? null : [.. types.Keys.Where(own => target.Known.TypeOf(own) is not null)],
             WithDefault = target?.Columns.Where(column => column.Default is not null).Select(column => column.Name).ToList(),
+            NeedsAllColumns = target?.NeedsAllColumns == true,
             Keep = options.Keep,
             Header = options.Header,
             Separator = options.Separator,
@@ -107,8 +108,9 @@ internal static class RowFiles
         if (version.WithDefault is { } withDefault)
         {
             if (unknown.Count > 0) throw LoadTarget.UnknownColumns(file, unknown, version.Types.Keys);
-            if (slice.Columns.Except([.. found, .. withDefault], s_names).ToList() is { Count: > 0 } missing)
-                ReadWarnings.Add([LoadTarget.MissingColumns(missing)]);
+            if (slice.Columns.Except([.. found, .. withDefault], s_names).ToList() is not { Count: > 0 } missing) return;
+            if (version.NeedsAllColumns) throw LoadTarget.LacksColumns(slice.Path, missing);
+            ReadWarnings.Add([LoadTarget.MissingColumns(missing)]);
         }
         else if (!format.HasOptionalColumns && (unknown.Count > 0 || found.Count != version.Types.Count))
         {

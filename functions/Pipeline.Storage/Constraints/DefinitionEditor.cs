@@ -17,9 +17,10 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
 
     private TableConstraints _constraints = definition.Constraints;
     private string? _comment = definition.Comment;
+    private Dictionary<string, string?>? _options;
 
     /// <summary>The definition with the changes.</summary>
-    public TableDefinition Result => new([.. _columns.Values], _constraints, _comment);
+    public TableDefinition Result => new([.. _columns.Values], _constraints, _comment) { ChangedOptions = _options };
 
     /// <summary>What the user should know of them.</summary>
     public List<string> Notices { get; } = [];
@@ -73,6 +74,10 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
     {
         switch (edit)
         {
+            case SetOption option:
+                await LoadOptions.CheckAsync(option.Name, option.Value, ct);
+                (_options ??= [])[option.Name] = option.Value;
+                break;
             case AddKey key:
                 Add(key);
                 break;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -43,6 +44,10 @@ internal sealed record ColumnDefinition(string Name, string Type, bool IsNotNull
 /// <param name="Comment">Its comment; null for none.</param>
 internal sealed record TableDefinition(IReadOnlyList<ColumnDefinition> Columns, TableConstraints Constraints, string? Comment = null)
 {
+    /// <summary>The <see cref="LoadOptions"/> that a statement sets, or with null resets; null if it changes none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string?>? ChangedOptions { get; init; }
+
     /// <inheritdoc cref="TableConstraints.Of" path="/exception"/>
     public static TableDefinition Of(DeltaSnapshot table) =>
         new([.. table.Columns.Select(ColumnDefinition.Of)], TableConstraints.Of(table), table.Metadata.Description);

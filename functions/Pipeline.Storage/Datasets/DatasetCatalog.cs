@@ -17,9 +17,14 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         [.. (await Summaries.ListAsync(ct)).Select(summary => summary.Dataset).OfType<DatasetView>()];
 
     /// <summary>The datasets as one statement or request sees them: see <see cref="RelationCatalog"/>.</summary>
-    internal DatasetCatalog ForStatement() => new(store, listing, footers)
+    internal DatasetCatalog ForStatement() => With(Relations);
+
+    /// <summary>The same, but sharing nothing with the statement that this one may be of.</summary>
+    internal DatasetCatalog ForOtherStatement() => With(new RelationCatalog(store, listing.Log));
+
+    private DatasetCatalog With(RelationCatalog relations) => new(store, listing, footers)
     {
-        Relations = Relations.ForStatement(),
+        Relations = relations.ForStatement(),
         Databases = Databases,
         Connections = Connections,
         Notifier = Notifier,
@@ -71,6 +76,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             DeltaVersion = table is { Layout.Offset: not 0 } ? table.Entry : null,
             Comment = table?.Metadata.Description,
             Constraints = constraints.Count > 0 ? constraints : null,
+            Options = LoadOptions.Of(table).Values is { Count: > 0 } options ? options : null,
         };
     }
 
@@ -230,7 +236,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     private async Task<DatasetSnapshot?> TryFindAsync(Relation relation, List<string> others, CancellationToken ct)
     {
         if (relation is MissingRelation or StoredDefinition) return null;
-        if (relation.Table is { HasSchema: true } table) return SnapshotOf(table);
+        if (relation.Table is { HasSchema: true, AwaitsColumns: false } table) return SnapshotOf(table);
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -252,6 +258,8 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     {
         var (partitionColumns, values) = PartitionColumns.Read(name, objects);
         var files = await LoadAsync([.. objects.Select((o, i) => new SnapshotFile(o, values[i]))], ct);
+        if (files.Select(file => LegacyCalendar.Find(file.Footer)).FirstOrDefault(found => found is not null) is { } julian)
+            throw new CorruptParquetException(name, julian);
         return new DatasetSnapshot(
             name, null, DatasetSchema.Join(name, files, partitionColumns), partitionColumns,
             [.. files.Select(f => new SnapshotFile(f.Object, f.Partition) { Rows = f.Rows, Footer = f.Footer })]);

@@ -67,8 +67,8 @@ public sealed class DatasetWriter(
 
         // The whole file has to be here before it can be judged: a footer, for one, is at its end.
         using var folder = TaskFolder.Create();
-        await using var received = await CopyAsync(content, folder, target, ct);
-        if (format is not null) await CheckAsync(format, received, target, ct);
+        await using var received = await ReceivedFile.CopyAsync(content, folder, target, ct);
+        if (format is not null) await ReceivedFile.CheckAsync(format, received, target, ct);
         if (format is not null || DatasetFolders.IsFileByName(path)) return await WriteRawAsync(target, received, options.Overwrites, ct);
 
         var parquet = await ConvertAsync(relations, dataset, target, received, options, hidden, folder, ct);
@@ -102,7 +102,8 @@ public sealed class DatasetWriter(
             options.OnAdded?.Invoke(new UploadSummary(footer.Rows, await RowsOfAsync(target, ct), []));
         }
         else if (IsInHistory(target, table)
-            && await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct))
+            && await store.FindAsync(DatasetFolders.Container, target, ct) is { } there
+            && await ReceivedFile.IsSameAsync(store, there, file, ct))
         {
             options.OnAdded?.Invoke(new UploadSummary(0, 0, []));
             return there;
@@ -166,13 +167,15 @@ public sealed class DatasetWriter(
         if (TableFile.Is(target))
         {
             // A plain folder has no declared types, so a replacement need not open its files.
-            var hasTypes = options.UsesDatasetTypes || (await relations.FindAsync(dataset, ct)).Table is not null;
+            var table = (await relations.FindAsync(dataset, ct)).Table;
+            var hasTypes = options.UsesDatasetTypes || table is not null;
+            options = options with { Text = LoadOptions.Of(table).Complete(options.Text) };
             var existing = hasTypes ? await _target.FindAsync(relations, dataset, options.Id, ct) : null;
             known = await DatasetTypes.ColumnsOfAsync(catalog, existing, replaces: !options.UsesDatasetTypes, hidden, ct);
         }
         else
         {
-            await CheckIsParquetAsync(dataset, target[(dataset.Length + 1)..], received, ct);
+            await ReceivedFile.CheckIsParquetAsync(dataset, target[(dataset.Length + 1)..], received, ct);
             if (options.Text.Types.Count == 0) return null;
             name = DatasetFolders.DataName(target);
         }
@@ -212,7 +215,7 @@ public sealed class DatasetWriter(
     private async Task<ObjectInfo> WriteRawAsync(string target, FileStream file, string? overwrites, CancellationToken ct)
     {
         var existing = overwrites is null ? null : await store.FindAsync(DatasetFolders.Container, target, ct);
-        if (existing is not null && await IsSameAsync(existing, file, ct)) return existing;
+        if (existing is not null && await ReceivedFile.IsSameAsync(store, existing, file, ct)) return existing;
         if (existing is not null && existing.ETag != overwrites) throw ConditionFailedException.Changed(DatasetFolders.Container, target);
         file.Position = 0;
         return await StoreAsync(target, file, WriteCondition.None, ct);
@@ -333,23 +336,11 @@ public sealed class DatasetWriter(
         return target;
     }
 
-    // Hive, Athena and others leave the extension out, or write .parq: what is Parquet begins so.
-    private static async Task CheckIsParquetAsync(string dataset, string path, FileStream file, CancellationToken ct)
-    {
-        if (path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)) return;
-        var magic = new byte[4];
-        file.Position = 0;
-        var isParquet = await file.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, ct) == magic.Length && magic.AsSpan().SequenceEqual("PAR1"u8);
-        if (!isParquet)
-            throw new InvalidObjectNameException($"'{path}' cannot be added to dataset '{dataset}': "
-                + "it is neither Parquet nor delimited text (.csv, .tsv). Convert it to one of these.");
-    }
-
     // What is in a log stays: another version of it would be another table.
     private async Task<ObjectInfo> WriteLogAsync(string dataset, string target, Stream content, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        await using var file = await CopyAsync(content, folder, target, ct);
+        await using var file = await ReceivedFile.CopyAsync(content, folder, target, ct);
         file.Position = 0;
         if (await IsProtectedAsync(dataset, ct)) throw await RejectLogAsync(dataset, ct);
         // An uploaded log has its own numbers. One that has a start marker itself sends that after its entries.
@@ -365,7 +356,8 @@ public sealed class DatasetWriter(
         }
         catch (ConditionFailedException)
         {
-            if (await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct)) return there;
+            if (await store.FindAsync(DatasetFolders.Container, target, ct) is { } there
+                && await ReceivedFile.IsSameAsync(store, there, file, ct)) return there;
             var deleted = await Completer.AbortTableAsync(dataset, ct) > 0 ? " The data files that waited for it were deleted." : "";
             throw new IncompatibleColumnsException($"Dataset '{dataset}' has a different history from the table being uploaded: "
                 + $"'{target}' differs.{deleted} Delete the dataset first, or give the table another name.");
@@ -391,63 +383,5 @@ public sealed class DatasetWriter(
         await Completer.AbortTableAsync(dataset, ct);
         return new DataPolicyException(DataAccess.Rule, $"Only an operator may upload the log of '{dataset}': in a table that Pipeline "
             + "has written, it names the owner and the sources. Upload the rows as Parquet files instead.");
-    }
-
-    private static async Task<FileStream> CopyAsync(Stream content, TaskFolder folder, string target, CancellationToken ct)
-    {
-        var file = new FileStream(folder.File("upload"), new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.ReadWrite,
-            Share = PortableFile.WithAll,
-            Options = FileOptions.Asynchronous,
-            BufferSize = 0,
-        });
-        try
-        {
-            await content.CopyToAsync(file, ct);
-            return file;
-        }
-        catch (IOException e) when (StorageFullException.IsDiskFull(e))
-        {
-            await file.DisposeAsync();
-            throw new StorageFullException($"'{target}'", $"the disk of '{folder.Path}'", e);
-        }
-        catch
-        {
-            await file.DisposeAsync();
-            throw;
-        }
-    }
-
-    private async Task<bool> IsSameAsync(ObjectInfo there, FileStream file, CancellationToken ct)
-    {
-        if (there.Length != file.Length) return false;
-        var (ours, theirs) = (new byte[1 << 20], new byte[1 << 20]);
-        file.Position = 0;
-        for (var offset = 0L; offset < there.Length; offset += ours.Length)
-        {
-            var count = await file.ReadAtLeastAsync(ours, ours.Length, throwOnEndOfStream: false, ct);
-            if (await store.ReadRangeAsync(there.Container, there.Path, offset, theirs.AsMemory(0, count), null, ct) != count || !ours.AsSpan(0, count).SequenceEqual(theirs.AsSpan(0, count)))
-            {
-                file.Position = 0;
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private static async Task CheckAsync(INamedFileFormat format, Stream file, string target, CancellationToken ct)
-    {
-        file.Position = 0;
-        try
-        {
-            await format.CheckAsync(file, ct);
-        }
-        catch (FormatException e)
-        {
-            throw new DamagedFileException(target, e.Message, e);
-        }
     }
 }

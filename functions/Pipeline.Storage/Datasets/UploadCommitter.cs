@@ -23,6 +23,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>What their writer has overwritten with the files.</summary>
     public Overwrite Overwrite { get; init; } = Overwrite.None;
 
+    /// <inheritdoc cref="LoadRules.Copies"/>
+    public IReadOnlyDictionary<string, Delivery> Copies { get; init; } = new Dictionary<string, Delivery>();
+
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
     /// <param name="dataset">The dataset.</param>
     /// <param name="uploaded">The Parquet files, already in the dataset's folder.</param>
@@ -50,7 +53,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         DeltaSnapshot? before = null;
         var rowsRemoved = 0L;
         var after = await tables.CommitAsync(dataset, ChangeAsync, ct, replacesAll: replace);
-        var warnings = before is null || after is null ? [] : SchemaChanges(before, after);
+        var warnings = before is null or { AwaitsColumns: true } || after is null ? [] : SchemaChanges(before, after);
         return new UploadCommit(columns, new UploadSummary(files.Sum(file => file.Footer.Rows), rowsRemoved, warnings), after);
 
         async Task<TableChange?> ChangeAsync(DeltaSnapshot? table)
@@ -76,8 +79,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
                 KeepsAutoCommit = !replace,
                 Transactions = replace ? [.. ReadPosition.AfterReplace(table, isEmpty: files.All(file => file.Footer.Rows == 0))] : [],
             };
+            var admitted = files.Where((_, i) => !DatasetUploads.IsKnown(table, described[i])).ToList();
             if (table is null)
-                return change;
+                return WithRecords(change, takesSchema: true, replaced: null);
 
             var committed = isCommitted[true].Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
             var names = added.Select(UploadOrigin.NameOf).OfType<string>().Concat(emptyFiles ?? []).Concat(Overwrite.Names).ToHashSet();
@@ -91,7 +95,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             rowsRemoved = await RowsAsync(table, removed, ct) - await RowsAsync(table, rest, ct);
             // A table keeps its schema if that was declared, and if it has been emptied for a new load.
             var replacesAll = removed.Count == table.Files.Count && rest.Count == 0 && (replace || removed.Count > 0);
-            if (!table.HasSchema || (replacesAll && !DeclaredTypes.AreOf(table)))
+            var takesSchema = !table.HasSchema || table.AwaitsColumns || (replacesAll && !DeclaredTypes.AreOf(table));
+            change = WithRecords(change, takesSchema, replace ? null : names.Union(removed.Select(UploadOrigin.NameOf).OfType<string>()));
+            if (takesSchema)
                 return change;
             var partitioner = new UploadPartitioner(store, catalog, table);
             if (partitionBy.Count == 0 && partitioner.CanSplit(columns))
@@ -121,6 +127,13 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
                 IsWhole = false,
             };
             return await RetypeAsync(table, change, rest.Count > 0 ? [] : removed, files, ct);
+
+            // The files of a job are no deliveries.
+            TableChange WithRecords(TableChange write, bool takesSchema, IEnumerable<string>? replaced)
+            {
+                var rules = new LoadRules(dataset, table, catalog.Time.GetUtcNow()) { Copies = Copies, TakesSchema = takesSchema };
+                return write with { Transactions = [.. write.Transactions, .. rules.Admit(Sources is null ? admitted : [], replaced)] };
+            }
         }
     }
 

@@ -34,12 +34,11 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     }
 
     /// <summary>Commits files, or throws and leaves them where they are. Of several uploads of one name, the last counts.</summary>
-    public Task<UploadCommit> CommitLatestAsync(
-        string dataset, IReadOnlyList<ObjectInfo> files, bool replace, Overwrite overwrite, CancellationToken ct, bool ifEmpty = false)
+    public static Task<UploadCommit> CommitLatestAsync(
+        UploadCommitter committer, string dataset, IReadOnlyList<ObjectInfo> files, bool replace, CancellationToken ct)
     {
         var latest = files.GroupBy(file => DatasetUploads.ShownName(file.Path)).Select(same => same.MaxBy(file => file.LastModified)!)
             .ToList();
-        var committer = new UploadCommitter(store, catalog, tables) { Overwrite = overwrite, IfEmpty = ifEmpty };
         return committer.CommitAsync(dataset, latest, replace, ct, [.. files.Except(latest)]);
     }
 
@@ -89,7 +88,8 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
         var waiting = files.Where(file => isWanted(file.Path) && (table is null || !DatasetUploads.IsOfOtherWriter(file.Path))).ToList();
         if (waiting.TrueForAll(file => DatasetUploads.IsHeld(file.Path))) return waiting;
         var unloaded = await UnloadedList.ReadAsync(store, dataset, ct);
-        return waiting.FindAll(file => unloaded.Find(file) is null);
+        var options = LoadOptions.Of(table);
+        return waiting.FindAll(file => unloaded.Find(file) is null && (DatasetUploads.IsRenamed(file.Path) || !options.Ignores(file.Path)));
     }
 
     private async Task<UploadCommit> CommitAsync(
@@ -106,7 +106,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
                 files[i] = await PseudonymiseAsync(files[i], hidden, ct);
             files = [.. files.DistinctBy(file => file.Path)];
-            commit = await CommitLatestAsync(dataset, files, replace, Overwrite.None, ct, ifEmpty);
+            commit = await CommitLatestAsync(new(store, catalog, tables) { IfEmpty = ifEmpty }, dataset, files, replace, ct);
         }
         catch (StorageException e) when (IsRejection(e) || e is DatasetNotEmptyException)
         {
@@ -140,7 +140,8 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             await store.DeleteAsync(file.Container, file.Path, ct);
         var now = catalog.Time.GetUtcNow();
         var copies = rejected[false].Select(file => new UnloadedEntry(file.Path, file.ETag, UnloadedCause.Rejected, now));
-        await UnloadedList.AddAsync(store, dataset, [.. copies.Select(entry => entry with { Error = error.Message })], ct);
+        var revision = LoadOptions.RevisionOf(table);
+        await UnloadedList.AddAsync(store, dataset, [.. copies.Select(one => one with { Error = error.Message, Revision = revision })], ct);
     }
 
     /// <summary>Replaces the real values of a file that was copied into the folder, before it is committed.</summary>

@@ -111,7 +111,7 @@ internal static class UploadOrigin
                 continue;
             }
 
-            if (string.CompareOrdinal(file.Tags![MaxName], min) < 0 || string.CompareOrdinal(file.Tags[MinName], max) > 0)
+            if (!MayHaveNames(file, min, max))
                 continue;
             var parts = await PartsAsync(store, table.Dataset, file, ct);
             if (!parts.Any(IsRemoved))
@@ -131,6 +131,27 @@ internal static class UploadOrigin
 
         bool IsRemoved(UploadPart part) => part.Name is not null && names.Contains(part.Name);
     }
+
+    /// <summary>Copies the data files with the rows of some uploads, and records those uploads' new names for the copies.</summary>
+    public static async Task<List<(DeltaAdd Old, DeltaAdd New)>> RenameAsync(
+        IObjectStore store, FileRewriter rewriter, DeltaSnapshot table, IReadOnlyDictionary<string, string> names, CancellationToken ct)
+    {
+        var copies = new List<(DeltaAdd, DeltaAdd)>();
+        var (min, max) = (names.Keys.Min(StringComparer.Ordinal), names.Keys.Max(StringComparer.Ordinal));
+        foreach (var file in table.Files.Values.Where(file => StreamOf(file) is null && (!HasParts(file) || MayHaveNames(file, min, max))))
+        {
+            var parts = await PartsAsync(store, table.Dataset, file, ct);
+            var renamed = parts.Select(part => part with { Name = names.GetValueOrDefault(part.Name ?? "") ?? part.Name }).ToList();
+            if (renamed.SequenceEqual(parts)) continue;
+            var copy = await rewriter.DuplicateAsync(table.Dataset, file, string.Join('\n', renamed.Select(part => part.Name)), ct);
+            copies.Add((file, AddedRows.AsRewrite(await TagAsync(store, table.Dataset, copy, renamed, ct), file)));
+        }
+
+        return copies;
+    }
+
+    private static bool MayHaveNames(DeltaAdd file, string? min, string? max) =>
+        string.CompareOrdinal(file.Tags![MaxName], min) >= 0 && string.CompareOrdinal(file.Tags[MinName], max) <= 0;
 
     private static List<(long First, long Last)> Ranges(IReadOnlyList<UploadPart> parts, Func<UploadPart, bool> isRemoved)
     {

@@ -37,6 +37,21 @@ internal sealed class DeclaredTypes(IObjectStore store, DatasetCatalog catalog)
         }
     }
 
+    /// <summary>Checks that all values of one of a table's columns fit its new type.</summary>
+    /// <exception cref="IncompatibleColumnsException">One does not.</exception>
+    public Task CheckRetainedAsync(DeltaSnapshot table, ColumnSchema changed, CancellationToken ct)
+    {
+        var column = changed with { Type = table.Columns.First(own => own.Name == changed.Name).SqlType };
+        var parallelism = FileParallelism.For(table.Files.Values.Select(file => file.Size), ct);
+        return Parallel.ForEachAsync(table.Files.Values, parallelism, async (file, token) =>
+        {
+            using var folder = TaskFolder.Create();
+            using var session =
+                await TableValidator.OpenAsync(store, catalog, table.Dataset, file, new(Table, [column]), [], folder, token);
+            await CheckAsync(session, Table, table.Dataset, column, changed.Type, token);
+        });
+    }
+
     /// <summary>Checks that the values of a column in a session fit a type.</summary>
     /// <exception cref="IncompatibleColumnsException">One does not.</exception>
     public static async Task CheckAsync(

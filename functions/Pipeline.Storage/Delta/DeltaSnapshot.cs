@@ -64,6 +64,9 @@ internal sealed class DeltaSnapshot
     /// <summary>Whether the log says what columns there are. Some programs leave that out; then the files tell.</summary>
     public bool HasSchema { get; }
 
+    /// <summary>Whether it has only options so far, and takes its columns from its first file.</summary>
+    public bool AwaitsColumns => Files.Count == 0 && Columns.Count == 0;
+
     /// <summary>Whether the dataset is being deleted.</summary>
     public bool IsDeleted => Metadata.Configuration.ContainsKey(TableRules.Deleted);
 
@@ -124,7 +127,8 @@ internal sealed class DeltaState
 
         Protocol = action.Protocol ?? Protocol;
         Metadata = action.MetaData ?? Metadata;
-        if (action.Txn is { } transaction) Transactions[transaction.AppId] = transaction;
+        if (action.Txn is { Version: < 0 } ended && FileRecords.IsRecord(ended.AppId)) Transactions.Remove(ended.AppId);
+        else if (action.Txn is { } transaction) Transactions[transaction.AppId] = transaction;
         if (action.Add is { } add)
         {
             Files[add.Key] = add;

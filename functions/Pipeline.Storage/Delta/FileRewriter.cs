@@ -39,6 +39,13 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers, Sem
         return copies;
     }
 
+    /// <summary>Copies a file as it is. Copies for different <paramref name="purpose"/>s have different names.</summary>
+    public async Task<DeltaAdd> DuplicateAsync(string dataset, DeltaAdd file, string purpose, CancellationToken ct) =>
+        await WriteOnceAsync(dataset, file, purpose, folder => CopyAsync(dataset, file, [], folder, ct), ct) with
+        {
+            DeletionVector = file.DeletionVector,
+        };
+
     /// <summary>Copies some ranges of a file's rows, each given by its first and last row number.</summary>
     public async Task<DeltaAdd> CutAsync(
         string dataset, DeltaAdd file, FileSchema schema, IReadOnlyList<(long First, long Last)> rows, CancellationToken ct)

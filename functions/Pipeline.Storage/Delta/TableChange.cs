@@ -39,6 +39,9 @@ internal sealed record TableChange(string Operation)
     /// </summary>
     public IReadOnlyCollection<string> Retyped { get; init; } = [];
 
+    /// <summary>Whether the commit must check that instead, for the table's own rows.</summary>
+    public bool Narrows { get; init; }
+
     /// <summary>
     /// Files that never join the table. The log lists them as removed, so that they are vacuumed and not taken for uploads.
     /// </summary>
@@ -69,7 +72,10 @@ internal sealed record TableChange(string Operation)
     public ColumnRemoval? Removal { get; init; }
 
     /// <summary>Reads the table as it would be afterwards, and throws to prevent the commit; null for no such check.</summary>
-    public Func<DatasetSnapshot, Task>? Audit { get; init; }
+    public Func<DatasetSnapshot, Task<IReadOnlyList<CheckResult>>>? Audit { get; init; }
+
+    /// <summary>What that has found; null without it. The committer sets it.</summary>
+    public IReadOnlyList<CheckResult>? CheckResults { get; init; }
 
     /// <summary>For the refresh of a materialized view, its new state.</summary>
     public ViewState? View { get; init; }
@@ -100,6 +106,19 @@ internal sealed record TableChange(string Operation)
 
     /// <summary>Whether every file of the table is checked against the schema, and not only those that the change affects.</summary>
     public bool Repairs { get; init; }
+
+    /// <summary>The log actions that remove and add its files.</summary>
+    internal IEnumerable<DeltaAction> FileActions(long now)
+    {
+        var removed = Removed.Select(file => (File: file, DataChange))
+            .Concat(Rewritten.Select(pair => pair.Old).Concat(Discarded).Select(file => (File: file, DataChange: false)));
+        foreach (var (file, dataChange) in removed.DistinctBy(remove => remove.File.Key))
+            yield return TableCommitter.Removal(file, dataChange, now);
+        foreach (var file in Added)
+            yield return new DeltaAction { Add = file with { DataChange = DataChange, Footer = null } };
+        foreach (var file in Rewritten.SelectMany(pair => pair.New.Select(copy => AddedRows.AsRewrite(copy, pair.Old))))
+            yield return new DeltaAction { Add = file with { DataChange = false, Footer = null } };
+    }
 }
 
 /// <summary>A change cannot be made, as a table's columns and those of the new files do not go together.</summary>

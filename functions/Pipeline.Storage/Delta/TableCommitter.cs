@@ -221,7 +221,8 @@ public sealed class TableCommitter(
 
     /// <summary>The latest version. A plain folder becomes a table of only some of its files, and of what streams have written.</summary>
     /// <returns>Null if it stays a folder, as none of the files count there.</returns>
-    internal async Task<DeltaSnapshot?> AdoptOnlyAsync(string dataset, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
+    internal async Task<DeltaSnapshot?> AdoptOnlyAsync(
+        string dataset, IReadOnlyList<ObjectInfo> files, IReadOnlyDictionary<string, Delivery> copies, CancellationToken ct)
     {
         if (await listing.Log.FindAsync(dataset, ct) is { } table) return table;
         await ViewFiles.EnsureIsNoViewAsync(catalog.Relations, dataset, ct);
@@ -230,16 +231,20 @@ public sealed class TableCommitter(
             .Where(file => wanted.Contains(file.Path) || DatasetFolders.IsOfOldStream(file.Path)).ToList();
         if (chosen.Count == 0) return null;
         var folder = await catalog.DescribeFolderAsync(dataset, chosen, ct);
-        foreach (var file in await catalog.LoadAsync(folder.Files, ct)) await VariantGuard.CheckAsync(store, file, ct);
-        await AdoptAsync(dataset, null, folder, ct);
+        var loaded = await catalog.LoadAsync(folder.Files, ct);
+        foreach (var file in loaded) await VariantGuard.CheckAsync(store, file, ct);
+        var rules = new LoadRules(dataset, null, time.GetUtcNow()) { Copies = copies, TakesSchema = true };
+        var inOrder = files.Join(loaded, file => file.Path, file => file.Object.Path, (_, file) => file);
+        await AdoptAsync(dataset, null, folder, rules.Admit([.. inOrder], replaced: null), ct);
         return await listing.Log.FindAsync(dataset, ct);
     }
 
     // Makes a table of a plain folder, with the files that it has, or of one whose log says nothing of columns.
     private async Task AdoptAsync(string dataset, DeltaSnapshot? before, CancellationToken ct) =>
-        await AdoptAsync(dataset, before, await catalog.FindAsync(dataset, ct), ct);
+        await AdoptAsync(dataset, before, await catalog.FindAsync(dataset, ct), [], ct);
 
-    private async Task AdoptAsync(string dataset, DeltaSnapshot? before, DatasetSnapshot folder, CancellationToken ct)
+    private async Task AdoptAsync(
+        string dataset, DeltaSnapshot? before, DatasetSnapshot folder, List<DeltaTransaction> records, CancellationToken ct)
     {
         if (folder.Version is not null) return; // Somebody was quicker.
         var files = await catalog.LoadAsync(folder.Files, ct);
@@ -257,6 +262,7 @@ public sealed class TableCommitter(
         {
             Added = added,
             Discarded = replaced,
+            Transactions = records,
             Columns = await Rewriter.WithoutUnusedNanosecondsAsync(table.Columns, files, ct),
             PartitionBy = table.PartitionColumns,
             IsWhole = true,
@@ -323,9 +329,14 @@ public sealed class TableCommitter(
         var review = await catalog.Access.BeginReviewAsync(change.Lineage is null ? [] : [dataset], ct);
         if (!await IsStillPossibleAsync(relations, dataset, before, change, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. FileActions(change, now)];
+        List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. change.FileActions(now)];
         if (change.Repairs && actions.Count == 0) return before;
-        if (change.Audit is { } audit) await audit(Preview(dataset, before, actions));
+        if (change.Audit is { } audit)
+        {
+            change = change with { CheckResults = await audit(Preview(dataset, before, actions)) };
+            actions = [.. TableRules.Describe(before, change, columns, now), .. change.FileActions(now)];
+        }
+
         if (await WriteAsync(relations, dataset, before, change, actions, ct) is not { } after) return null;
         ReadWarnings.Add(await review.EndAsync(ct));
         try
@@ -427,15 +438,4 @@ public sealed class TableCommitter(
     private async Task<bool> IsOutdatedAsync(string dataset, DeltaSnapshot? seen, CancellationToken ct) =>
         (await listing.Log.FindLastAsync(dataset, ct))?.Version != seen?.Version
         || (seen is not null && !await listing.Log.HasAsync(seen, ct));
-
-    private static IEnumerable<DeltaAction> FileActions(TableChange change, long now)
-    {
-        var removed = change.Removed.Select(file => (File: file, change.DataChange))
-            .Concat(change.Rewritten.Select(pair => pair.Old).Concat(change.Discarded).Select(file => (File: file, DataChange: false)));
-        foreach (var (file, dataChange) in removed.DistinctBy(remove => remove.File.Key)) yield return Removal(file, dataChange, now);
-        foreach (var file in change.Added)
-            yield return new DeltaAction { Add = file with { DataChange = change.DataChange, Footer = null } };
-        foreach (var file in change.Rewritten.SelectMany(pair => pair.New.Select(copy => AddedRows.AsRewrite(copy, pair.Old))))
-            yield return new DeltaAction { Add = file with { DataChange = false, Footer = null } };
-    }
 }

@@ -153,9 +153,11 @@ internal static class TableRules
         foreach (var transaction in change.Transactions) yield return new DeltaAction { Txn = transaction with { LastUpdated = now } };
         var settings = new Dictionary<string, string?>(before?.Metadata.Configuration ?? new Dictionary<string, string?>());
         if (change.Lineage is { } lineage) settings[TableLineage.Setting] = lineage.ToJson();
+        var hasNewResults = CheckResult.Record(change, settings);
         if (before is not null && change is { Columns: null, Repairs: false, View: null, Definition: null })
         {
-            if (change.Lineage is not null) yield return new DeltaAction { MetaData = before.Metadata with { Configuration = settings } };
+            if (change.Lineage is not null || hasNewResults)
+                yield return new DeltaAction { MetaData = before.Metadata with { Configuration = settings } };
             yield break;
         }
 
@@ -183,6 +185,7 @@ internal static class TableRules
             columns = ColumnMapping.AssignIds(columns, settings);
         }
 
+        LoadOptions.Record(change.Definition?.ChangedOptions, settings);
         change.Definition?.Constraints.Record(before, settings);
         protocol = change.Definition?.Constraints.Require(protocol) ?? protocol;
         var metadata = (before?.Metadata ?? new DeltaMetadata { Id = Guid.NewGuid().ToString(), SchemaString = "", CreatedTime = now }) with

@@ -18,6 +18,7 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
         if (change is { Columns: not null, IsWhole: false } && ColumnMapping.MayHaveDroppedFields(before))
             await CheckNamesAreUnusedAsync(before, columns, ct);
         if (DeclaredTypes.ApplyTo(before, change)) await new DeclaredTypes(store, catalog).CheckAsync(before, change, ct);
+        if (change.Narrows) await new DeclaredTypes(store, catalog).CheckRetainedAsync(before, change.Columns![0], ct);
         if (change is not { IsWhole: true, Definition: null }) return;
         var names = columns.Select(column => column.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var constraint in TableConstraints.Of(before).All)

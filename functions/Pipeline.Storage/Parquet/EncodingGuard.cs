@@ -24,6 +24,7 @@ internal static class EncodingGuard
     /// <exception cref="CorruptParquetException">No query could read one of its columns.</exception>
     public static void Check(ParquetFooter footer, string name)
     {
+        if (LegacyCalendar.Find(footer) is { } julian) throw new CorruptParquetException(name, julian);
         try
         {
             var reader = new ThriftCompactReader(footer.Bytes.Span);

@@ -42,7 +42,12 @@ public sealed class SubjectObjects
     }
 
     /// <summary>Counts what a table in text, JSON, Excel or Arrow has of somebody, and copies it where somebody takes it.</summary>
-    public async Task<long> FindInTextAsync(ObjectInfo file, DataSubject subject, TextWriter? rows, CancellationToken ct)
+    public Task<long> FindInTextAsync(ObjectInfo file, DataSubject subject, TextWriter? rows, CancellationToken ct) =>
+        FindInTextAsync(file, TextOptions.None, subject, rows, ct);
+
+    /// <summary>The same for a file that is read with its table's options.</summary>
+    internal async Task<long> FindInTextAsync(
+        ObjectInfo file, TextOptions options, DataSubject subject, TextWriter? rows, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(file);
         using var folder = TaskFolder.Create();
@@ -50,7 +55,7 @@ public sealed class SubjectObjects
         await using (var from = await _store.OpenReadAsync(file.Container, file.Path, ct))
         await using (var to = File.Create(local))
             await from.CopyToAsync(to, ct);
-        var (parquet, _) = await TableFile.ConvertAsync(local, file.Path, TextOptions.None, folder, ct);
+        var (parquet, _) = await TableFile.ConvertAsync(local, file.Path, options, folder, ct);
         return await SubjectFiles.FindLocalAsync(parquet, file.Path, subject, rows, ct);
     }
 

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Runtime.CompilerServices;
 using ICSharpCode.SharpZipLib.Checksum;
 using ZstdSharp;
 
@@ -8,6 +9,7 @@ namespace Pipeline.Storage;
 internal static class Packed
 {
     private const string Corrupt = "It is corrupt or truncated.";
+    private const int MaxTables = 1_000;
 
     private static readonly string[] s_extensions = [".gz", ".zst", ".zip"];
 
@@ -31,11 +33,21 @@ internal static class Packed
         return extension is not null;
     }
 
-    /// <summary>Unpacks a file, whatever it is called; one that is not compressed stays where it is.</summary>
-    /// <returns>The file that is not compressed, and its name.</returns>
-    /// <exception cref="FormatException">It has several files, or none.</exception>
-    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    /// <summary>Unpacks a file that has one table.</summary>
+    /// <exception cref="FormatException">It has several, or none.</exception>
     public static async Task<(string File, string Name)> OpenAsync(string file, string path, TaskFolder folder, CancellationToken ct)
+    {
+        var tables = await OpenAllAsync(file, path, folder, ct).Take(2).ToListAsync(ct);
+        return tables is [var only] ? only
+            : throw new FormatException($"It contains several tables, such as {tables[0].Name} and {tables[1].Name}. Extract it.");
+    }
+
+    /// <summary>Unpacks a file, whatever it is called; one that is not compressed stays where it is.</summary>
+    /// <returns>Each table in it, and its name. The next one overwrites its file.</returns>
+    /// <exception cref="FormatException">It has none, or too many.</exception>
+    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    public static async IAsyncEnumerable<(string File, string Name)> OpenAllAsync(
+        string file, string path, TaskFolder folder, [EnumeratorCancellation] CancellationToken ct)
     {
         await using var content = PortableFile.OpenRead(file);
         var magic = new byte[4];
@@ -43,22 +55,20 @@ internal static class Packed
         content.Position = 0;
         var isNamed = Is(path, out var name);
         if (isNamed && EndsWithinMagic(magic.AsSpan(0, length))) throw new InvalidDataException(Corrupt);
-        if (magic.StartsWith(GzipMagic)) return await WriteAsync(Decompression.Gzip(content), name);
-        if (magic.StartsWith(ZstdMagic)) return await WriteAsync(new DecompressionStream(content), name);
-        if (!isNamed || !magic.StartsWith(ZipMagic)) return (file, name);
-        using var archive = new ZipArchive(content, ZipArchiveMode.Read);
-        // What macOS adds to archives is nobody's data.
-        var entries = archive.Entries.Where(e => e.Length > 0 && !e.FullName.StartsWith("__MACOSX", StringComparison.Ordinal) && !e.Name.StartsWith('.')).ToList();
-        var tables = entries.Where(e => TableFile.Is(e.Name) || e.Name.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)).ToList();
-        return tables switch
+        if (HasMagic(magic))
         {
-            [var only] => await WriteAsync(await only.OpenAsync(ct), only.Name, only.Crc32),
-            [] => throw new FormatException(entries.Count == 0 ? "It is empty."
-                : $"It contains no table, only {string.Join(", ", entries.Take(3).Select(e => e.FullName))}."),
-            _ => throw new FormatException("It contains several tables: "
-                + $"{string.Join(", ", tables.Take(3).Select(e => e.FullName))}{(tables.Count > 3 ? ", …" : "")}. "
-                + "Extract it and upload each one, or the folder if they belong together."),
-        };
+            yield return await WriteAsync(
+                magic.StartsWith(GzipMagic) ? Decompression.Gzip(content) : new DecompressionStream(content), name);
+        }
+        else if (isNamed && magic.StartsWith(ZipMagic))
+        {
+            using var archive = new ZipArchive(content, ZipArchiveMode.Read);
+            foreach (var entry in TablesIn(archive)) yield return await WriteAsync(await entry.OpenAsync(ct), entry.FullName, entry.Crc32);
+        }
+        else
+        {
+            yield return (file, name);
+        }
 
         async Task<(string, string)> WriteAsync(Stream unpacked, string inner, uint? checksum = null)
         {
@@ -80,6 +90,18 @@ internal static class Packed
                 return (target, inner);
             }
         }
+    }
+
+    private static List<ZipArchiveEntry> TablesIn(ZipArchive archive)
+    {
+        // What macOS adds to archives is nobody's data.
+        var entries = archive.Entries
+            .Where(e => e.Length > 0 && !e.FullName.StartsWith("__MACOSX", StringComparison.Ordinal) && !e.Name.StartsWith('.')).ToList();
+        var tables = entries.FindAll(e => TableFile.Is(e.Name) || e.Name == DatasetFolders.DataName(e.Name));
+        if (tables.Count > MaxTables)
+            throw new FormatException($"It contains more than {MaxTables} tables. Extract it, and send the folder.");
+        return tables.Count > 0 ? tables : throw new FormatException(entries.Count == 0 ? "It is empty."
+            : $"It contains no table, only {string.Join(", ", entries.Take(3).Select(e => e.FullName))}.");
     }
 
     private static bool EndsWithinMagic(ReadOnlySpan<byte> start) =>

@@ -56,8 +56,9 @@ internal static class TableFile
         try
         {
             var context = new ReadContext(options, await (table ?? KnownColumns.None).WithAsync(options, ct));
-            var (unpacked, name) = await Packed.OpenAsync(file, path, folder, ct);
-            var (parquet, facts) = await ConvertAsync(unpacked, name, context, folder, ct);
+            var (parquet, facts) = Packed.Is(path, out _)
+                ? await ZippedTables.ConvertAsync(file, path, context, folder, ct)
+                : await ConvertAsync(await Packed.OpenAsync(file, path, folder, ct), context, folder, ct);
             return (parquet, facts with { Hint = context.Report.Hint, Warnings = context.Report.Warnings });
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or DecoderFallbackException or SqlException)
@@ -71,9 +72,11 @@ internal static class TableFile
         }
     }
 
-    private static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
-        string file, string name, ReadContext context, TaskFolder folder, CancellationToken ct)
+    /// <summary>The same for a file that is not compressed.</summary>
+    public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
+        (string File, string Name) unpacked, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
+        var (file, name) = unpacked;
         if (LineTable.Is(name)) return await LineTable.ConvertAsync(file, context, folder, ct);
         if (Workbook.Is(name)) return await TextTable.ConvertWorkbookAsync(file, context, folder, ct);
         if (IsJson(name))

@@ -11,9 +11,11 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
     /// <summary>Whether a table is only its log and its data files, so that it can give up or take over a name in a transaction.</summary>
     public async Task<bool> IsMovableAsync(DeltaSnapshot table, CancellationToken ct) =>
         Relation.Of(table) is DeltaTable or RefreshedView && TableCopy.IsPossible(table) && table.Protocol.MinReaderVersion == 1
-        && table.Transactions.Keys.All(app => app is TableLocks.AppId or PseudonymRewriter.AppId
-            || app.StartsWith(TableCopy.AppId, StringComparison.Ordinal) || app.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal))
-        && (await TableCopy.SettingsOfAsync(catalog.Store, table.Dataset, ct)).Count == 0;
+        && !table.Transactions.Keys.Any(IsOfStream) && (await TableCopy.SettingsOfAsync(catalog.Store, table.Dataset, ct)).Count == 0;
+
+    /// <summary>Whether an application transaction in a log is a stream's position, of Pipeline or of another engine.</summary>
+    public static bool IsOfStream(string app) => app is not (TableLocks.AppId or PseudonymRewriter.AppId) && !FileRecords.IsRecord(app)
+        && !app.StartsWith(TableCopy.AppId, StringComparison.Ordinal) && !app.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal);
 
     /// <summary>Creates or replaces a view.</summary>
     public async Task DefineViewAsync(string name, ViewDefinition view, CancellationToken ct)

@@ -34,9 +34,13 @@ internal static class TableReplacement
         FormerColumns.Record(old, created.Columns, settings);
         settings.Remove(TableRules.Creator);
         if (TableRules.CreatorOf(old) is { } creator) settings[TableRules.Creator] = creator;
+        var hasOldRows = own.Sources.Any(source => source.Id == TableLineage.IdOf(old.Metadata));
+        var untracked = FileRecords.Of(hasOldRows ? old : null).Values.Select(file => file with { IsUntracked = true });
+        var records = FileRecords.Of(created).Values.UnionBy(untracked, file => file.Name);
         return
         [
             .. actions.Where(action => action is { Protocol: null, MetaData: null }),
+            .. FileRecords.ReplaceAll(old, records).Select(record => new DeltaAction { Txn = record }),
             .. ReadPosition.AfterReplace(old, isEmpty: true).ExceptBy(created.Transactions.Keys, position => position.AppId)
                 .Select(position => new DeltaAction { Txn = position }),
             new() { Protocol = TableConstraints.Of(created).Require(old.Protocol) },

@@ -57,5 +57,16 @@ internal sealed class ArrivalFolder
         Keep(Stored.Find(file) is { } known && known.Cause == cause ? known : new(file.Path, file.ETag, cause, Now) { Error = error });
     }
 
+    /// <summary>The entry of a file that the table's present rules have rejected; null for another file.</summary>
+    public UnloadedEntry? FindRejection(ObjectInfo file) => Stored.Find(file) is { Cause: UnloadedCause.Rejected, IsDeleted: false } entry
+        && !LoadOptions.HaveChanged(Table, entry.Revision) ? entry : null;
+
+    /// <summary>Keeps a file out until it or the table's rules change.</summary>
+    public void Reject(ObjectInfo file, string? error)
+    {
+        Exclude(file, UnloadedCause.Rejected, error);
+        if (FindRejection(file) is null) Keep(_unloaded[file.Path] with { Error = error, Revision = LoadOptions.RevisionOf(Table) });
+    }
+
     public void Keep(UnloadedEntry entry) => _unloaded[entry.Path] = entry;
 }

@@ -22,6 +22,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
             await new TextArrivals(Store, receipts, folder).InspectAsync(ct);
             await new WriterCommits(catalog, folder).InspectAsync(ct);
             if (folder.Table is null) await InspectPlainFolderAsync(folder, ct);
+            FindMissing(folder);
             KeepDeleted(folder);
             await NotifyAsync(folder, ct);
             if (await folder.Stored.TryReplaceAsync(Store, [.. folder.Unloaded.Values], ct)) return folder;
@@ -50,11 +51,35 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
     {
         var objects = await Store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct)
             .ToDictionaryAsync(file => file.Path, StringComparer.Ordinal, ct);
+        if (table is not null) await RemoveIgnoredAsync(objects, table, ct);
         if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return objects;
         var unlisted = table.Files.Keys.Select(key => DeltaPath.ToObject(dataset, key.Path)).Where(path => !objects.ContainsKey(path));
         var found = await Concurrent.SelectAsync(unlisted.ToList(), path => Store.FindAsync(DatasetFolders.Container, path, ct), ct);
         foreach (var file in found.OfType<ObjectInfo>()) objects[file.Path] = file;
         return objects;
+    }
+
+    // The patterns apply to copied blobs. What a client has uploaded is wanted.
+    private async Task RemoveIgnoredAsync(Dictionary<string, ObjectInfo> objects, DeltaSnapshot table, CancellationToken ct)
+    {
+        var options = LoadOptions.Of(table);
+        var ignored =
+            objects.Keys.Where(path => ArrivalFolder.IsCandidate(path) && options.Ignores(path) && !DatasetUploads.IsRenamed(path));
+        foreach (var path in ignored.Except(table.CurrentObjects()).ToList())
+        {
+            if (!objects.ContainsKey(ImportReceipts.WaitingPathOf(path)) || await receipts.TryIgnoreAsync(path, ct)) objects.Remove(path);
+        }
+    }
+
+    // Spark deletes its files at the start of an overwrite, and a move is recognised when the new blob is loaded.
+    private static void FindMissing(ArrivalFolder folder)
+    {
+        if (folder.Table is not { } table || !TableRules.IsMaintained(table) || folder.HasWork) return;
+        foreach (var path in table.CurrentObjects().Where(path => !folder.Objects.ContainsKey(path)))
+        {
+            if (DatasetFolders.IsDataFile(path) && !DeltaPath.HasUuid(path))
+                folder.Exclude(new ObjectInfo(DatasetFolders.Container, path, 0, "", folder.Now), UnloadedCause.Missing);
+        }
     }
 
     private static void FindParquet(ArrivalFolder folder)
@@ -75,7 +100,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
             {
                 if (isNew && !DeltaPath.HasUuid(file.Path)) folder.Exclude(file, UnloadedCause.ForeignTable);
             }
-            else if (folder.Stored.Find(file) is { Cause: UnloadedCause.Rejected, IsDeleted: false } rejected)
+            else if (folder.FindRejection(file) is { } rejected)
             {
                 // While it stands in the place of one of the table's files, its rejection is not complete.
                 if (!live.Contains(file.Path)) folder.Keep(rejected);
@@ -100,7 +125,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
         folder.Ready.ExceptWith(files);
         var errors = await Concurrent.SelectAsync(files, FindErrorAsync, ct);
         foreach (var (file, error) in files.Zip(errors).Where(pair => pair.Second is not null))
-            folder.Exclude(file, UnloadedCause.Rejected, error);
+            folder.Reject(file, error);
 
         async Task<string?> FindErrorAsync(ObjectInfo file)
         {

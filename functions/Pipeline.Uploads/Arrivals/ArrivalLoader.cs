@@ -27,6 +27,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
 
         var hidden = (await tables.Pseudonyms.FindAsync(dataset, ct)).Columns;
         if (hidden.Count > 0) files = await PseudonymiseAsync(folder, files, hidden, ct);
+        if (folder.Table is null or { AwaitsColumns: true }) files = await SortAsync(dataset, files, file => file.Path, ct);
         var rejected = new List<(ObjectInfo File, string Error)>();
         await Bisection.CommitAsync(files, some => CommitAsync(folder, some, ct), async (file, error) =>
         {
@@ -44,11 +45,42 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         if (await tables.FindLogAsync(dataset, ct) is null) await CommitAsync(dataset, ct);
     }
 
+    /// <summary>For a first delivery, puts the files first that most others agree with. Any other stays in its order.</summary>
+    public async Task<T[]> SortAsync<T>(string dataset, T[] files, Func<T, string> parquetOf, CancellationToken ct)
+    {
+        if (files.Length < 2 || await tables.FindLogAsync(dataset, ct) is { AwaitsColumns: false }) return files;
+        return LoadRules.MostTypicalFirst(files.Zip(await Concurrent.SelectAsync(files, TryReadFooterAsync, ct)));
+
+        async Task<ParquetFooter?> TryReadFooterAsync(T file)
+        {
+            try
+            {
+                var stored = await Store.FindAsync(DatasetFolders.Container, parquetOf(file), ct);
+                return stored is null ? null : await catalog.Footers.ReadAsync(stored, ct);
+            }
+            catch (CorruptParquetException)
+            {
+                return null;
+            }
+        }
+    }
+
     private async Task CommitAsync(ArrivalFolder folder, ObjectInfo[] files, CancellationToken ct)
     {
-        var table = folder.Table ?? await tables.AdoptOnlyAsync(folder.Dataset, files, ct);
+        var copied = await Concurrent.SelectAsync([.. files.Where(file => !DatasetUploads.IsRenamed(file.Path))], DescribeAsync, ct);
+        var copies = copied.DistinctBy(copy => copy.Name).ToDictionary(copy => copy.Name);
+        var table = folder.Table ?? await tables.AdoptOnlyAsync(folder.Dataset, files, copies, ct);
         var unknown = files.Where(file => !DatasetUploads.IsKnown(table, TableCommitter.Describe(folder.Dataset, file))).ToList();
-        if (unknown.Count > 0) await _completer.CommitLatestAsync(folder.Dataset, unknown, replace: false, folder.Overwrite, ct);
+        if (unknown.Count == 0) return;
+        var known =
+            await new KnownContent(catalog, tables, folder.Dataset).SettleAsync([.. copied.IntersectBy(unknown, one => one.File)], ct);
+        unknown = [.. unknown.Except(known.Select(one => one.File))];
+        var committer = new UploadCommitter(Store, catalog, tables) { Overwrite = folder.Overwrite, Copies = copies };
+        if (unknown.Count > 0) await UploadCompleter.CommitLatestAsync(committer, folder.Dataset, unknown, replace: false, ct);
+
+        // The files of a Spark job have unique names, may be equal, and can be millions.
+        async Task<Delivery> DescribeAsync(ObjectInfo file) =>
+            new(file, DeltaPath.HasUuid(file.Path) ? null : await ContentHash.OfParquetAsync(catalog, file, ct), []);
     }
 
     private async Task<ObjectInfo[]> PseudonymiseAsync(
@@ -82,8 +114,11 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
     // A rejected blob may be the only copy, so it stays. If it has overwritten a file of the table, that one's rows are gone.
     private async Task RejectAsync(ArrivalFolder folder, List<(ObjectInfo File, string Error)> rejected, CancellationToken ct)
     {
-        var entries = rejected.ConvertAll(
-            one => new UnloadedEntry(one.File.Path, one.File.ETag, UnloadedCause.Rejected, folder.Now) { Error = one.Error });
+        var entries = rejected.ConvertAll(one => new UnloadedEntry(one.File.Path, one.File.ETag, UnloadedCause.Rejected, folder.Now)
+        {
+            Error = LoadOptions.WithStatements(folder.Dataset, one.Error),
+            Revision = LoadOptions.RevisionOf(folder.Table),
+        });
         await UnloadedList.AddAsync(Store, folder.Dataset, entries, ct);
         var files = rejected.ConvertAll(one => TableCommitter.Describe(folder.Dataset, one.File));
         if (!files.Exists(file => folder.Table?.Files.ContainsKey(file.Key) == true)) return;
@@ -92,7 +127,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
             var lost = files.FindAll(file => table?.Files.GetValueOrDefault(file.Key)?.ModificationTime <= file.ModificationTime
                 && !DatasetUploads.IsKnown(table, file));
             var tombstones = lost.ConvertAll(file => table!.Files[file.Key] with { Size = file.Size });
-            return lost.Count == 0 ? null : new TableChange("REJECT") { Removed = tombstones };
+            return lost.Count == 0 ? null : new TableChange("REJECT") { Removed = tombstones, Transactions = Forget(table!, lost, []) };
         }, ct);
     }
 
@@ -104,7 +139,11 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         {
             if (table is null) return null;
             var (removed, rest) = await UploadOrigin.RemoveAsync(Store, tables.Rewriter, table, overwrite.Names, ct, overwrite.Files);
-            return removed.Count == 0 ? null : new TableChange("DELETE") { Removed = removed, Added = rest };
+            return removed.Count == 0 ? null
+                : new TableChange("DELETE") { Removed = removed, Added = rest, Transactions = Forget(table, removed, overwrite.Names) };
         }, ct);
     }
+
+    private static List<DeltaTransaction> Forget(DeltaSnapshot table, List<DeltaAdd> files, IEnumerable<string> names) =>
+        FileRecords.Remove(table, files.Select(UploadOrigin.NameOf).OfType<string>().Concat(names));
 }

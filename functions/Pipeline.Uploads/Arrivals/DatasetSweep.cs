@@ -53,6 +53,9 @@ internal sealed partial class DatasetSweep(
         var stored = await _state.ReadAsync<Dictionary<string, SettledFolder>>(StateName, ct) ?? [];
         var (objects, digests) = await ListAsync(only, ct);
         if (only is null && objects > MaxObjects) return (objects, []);
+        // A folder that has lost its last file is inspected once more.
+        digests = digests.Where(one => one.Value != FolderDigest.Empty
+            || stored.GetValueOrDefault(one.Key) is { Digest: not FolderDigest.Empty }).ToDictionary();
         var settled = stored.Where(one => only?.Contains(one.Key) == false || digests.ContainsKey(one.Key)).ToDictionary();
         var unfinished = new List<string>();
         var watches = new List<string>();
@@ -110,7 +113,7 @@ internal sealed partial class DatasetSweep(
         }
 
         var now = catalog.Time.GetUtcNow();
-        return (objects, folders.Where(one => !one.Value.IsEmpty).ToDictionary(one => one.Key, one => one.Value.At(now)));
+        return (objects, folders.ToDictionary(one => one.Key, one => one.Value.At(now)));
     }
 
     private async Task<Progress> AdvanceAsync(

@@ -8,14 +8,14 @@ namespace Pipeline.Uploads;
 /// <summary>A hash of what decides the fate of a folder's files. It takes the objects in any order, and stores none.</summary>
 internal sealed class FolderDigest(string dataset)
 {
+    /// <summary>That of a folder without copied or uploaded files, such as a table that only a stream writes.</summary>
+    public const string Empty = "0";
+
     private readonly string _listPath = UnloadedList.PathOf(dataset);
     private readonly string _receipts = $"{dataset}/_imports/";
     private ulong _deliveries;
     private ulong _log;
     private bool _hasList;
-
-    /// <summary>Whether nothing was ever copied or uploaded there, as in a table that only a stream writes.</summary>
-    public bool IsEmpty => _deliveries == 0;
 
     public void Add(ObjectInfo file)
     {

@@ -46,6 +46,11 @@ internal sealed partial class JobSweep(
                 objects += count;
                 foreach (var manifest in latest.Where(manifest => IsRecent(manifest) && manifest.LastModified >= cutoff))
                     await subscriptions.StartMissedAsync(client, all, dataset, manifest, ct);
+                var subscribed = all.Where(one => one.Triggers.Contains(dataset)).Min(one => one.StoredAt);
+                var announced = latest.Select(manifest => manifest.LastModified).Append(subscribed).Append(cutoff).Max();
+                // A manifest that has expired must not be written again. The times of blobs are whole seconds.
+                var since = new[] { announced.AddSeconds(1), time.GetUtcNow() - ArrivalState.ReceiptLifetime }.Max();
+                await manifests.AnnounceUnmarkedAsync(dataset, since, time.GetUtcNow(), ct);
             }, ct);
         }
 

@@ -12,13 +12,14 @@ internal sealed class TextArrivals(IObjectStore store, ImportReceipts receipts, 
             .Where(file => file.Length > 0 || !CommitManifests.IsOfSpark(file.Path)).ToList();
         if (files.Count == 0) return;
         var index = await ReceiptIndex.ReadAsync(new ArrivalState(store), ReceiptIndex.NameOf(folder.Dataset), ct);
+        await CloseUploadedAsync(files, ct);
         files.RemoveAll(file => IsSettled(file, index));
         var outcomes = await Concurrent.SelectAsync(files, file => FindOutcomeAsync(file, ct), ct);
         var notes = await Concurrent.SelectAsync(files, file => FindNoteAsync(file, ct), ct);
         var txtFiles = new List<ObjectInfo>();
         foreach (var (file, outcome, note) in files.Zip(outcomes, notes))
         {
-            if (outcome?.Error is { } error) folder.Exclude(file, UnloadedCause.Rejected, error);
+            if (outcome?.Error is not null) await InspectRejectedAsync(file, outcome, ct);
             else if (outcome is not null) index.Add(file, DoneOf(file)!);
             else if (note is not null) InspectWaiting(file, note);
             else if (!TxtFiles.Is(file.Path)) InspectNew(file);
@@ -33,9 +34,36 @@ internal sealed class TextArrivals(IObjectStore store, ImportReceipts receipts, 
 
     private ObjectInfo? WaitingOf(ObjectInfo file) => folder.Objects.GetValueOrDefault(ImportReceipts.WaitingPathOf(file.Path));
 
+    // A rejected file may have been uploaded since, with the options that it needs.
+    private async Task CloseUploadedAsync(List<ObjectInfo> files, CancellationToken ct)
+    {
+        if (folder.Table is not { } table || folder.Stored.Entries.Count == 0) return;
+        var loaded = table.Files.Values.ToLookup(UploadOrigin.NameOf, file => file.ModificationTime);
+        foreach (var file in files.ToList())
+        {
+            if (folder.Stored.Find(file) is not { Cause: UnloadedCause.Rejected } entry
+                || !loaded[Delivery.NameOf(file.Path)].Any(time => time > entry.Since.ToUnixTimeMilliseconds()))
+                continue;
+            await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag), ct);
+            files.Remove(file);
+        }
+    }
+
+    private async Task InspectRejectedAsync(ObjectInfo file, ImportedFile outcome, CancellationToken ct)
+    {
+        if (!LoadOptions.HaveChanged(folder.Table, outcome.Revision))
+        {
+            folder.Reject(file, outcome.Error);
+            return;
+        }
+
+        await receipts.ReopenAsync(file.Path, DoneOf(file)!, ct);
+        folder.Ready.Add(file);
+    }
+
     private bool IsSettled(ObjectInfo file, ReceiptIndex index)
     {
-        if (folder.Stored.Find(file) is not { Cause: UnloadedCause.Rejected, IsDeleted: false } rejected)
+        if (folder.FindRejection(file) is not { } rejected)
             return DoneOf(file) is { } done && index.Contains(file, done);
         folder.Keep(rejected);
         return true;

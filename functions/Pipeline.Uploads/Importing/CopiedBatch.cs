@@ -26,14 +26,15 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
 
     /// <summary>Commits the files that fit the table, and rejects the others.</summary>
     /// <returns>The rejected files with their errors, also those of <see cref="ReadAsync"/>.</returns>
-    public async Task<List<(ImportFile File, string Error)>> CommitAsync(Func<ImportFile[], Task> commit, CancellationToken ct)
+    public async Task<List<(ImportFile File, string Error)>> CommitAsync(
+        Func<ImportFile, string> firstPartOf, Func<ImportFile[], Task> commit, CancellationToken ct)
     {
         var loader = new ArrivalLoader(catalog, tables, receipts);
         await loader.AdoptAsync(plan.Dataset, ct);
         var areWanted = await Concurrent.SelectAsync(
             plan.Files, async file => await FindErrorAsync(file, ct) is null && await IsCurrentAsync(file, ct), ct);
-        await Bisection.CommitAsync(
-            [.. plan.Files.Where((_, i) => areWanted[i])], CommitSomeAsync, (file, error) => RejectAsync(file, error, ct));
+        var wanted = await loader.SortAsync(plan.Dataset, [.. plan.Files.Where((_, i) => areWanted[i])], firstPartOf, ct);
+        await Bisection.CommitAsync(wanted, CommitSomeAsync, (file, error) => RejectAsync(file, error, ct));
         var errors = await Concurrent.SelectAsync(plan.Files, file => FindErrorAsync(file, ct), ct);
         return [.. plan.Files.Zip(errors).Where(pair => pair.Second is not null).Select(pair => (pair.First, pair.Second!))];
 
@@ -64,7 +65,8 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
         if (!await IsCurrentAsync(file, ct)) return;
         if ((await tables.Pseudonyms.FindAsync(plan.Dataset, ct)).Columns.Count == 0)
         {
-            await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, error.Message), ct);
+            var reason = LoadOptions.WithStatements(plan.Dataset, error.Message);
+            await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, reason) { Revision = plan.Revision }, ct);
             return;
         }
 

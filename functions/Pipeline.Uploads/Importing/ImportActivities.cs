@@ -59,7 +59,7 @@ public sealed class ImportActivities(
     private async Task RejectAsync(ImportPlan plan, ImportFile file, JobError error, CancellationToken ct)
     {
         await ImportCommitter.RemoveOriginalAsync(store, pseudonyms, plan.Dataset, file, ct);
-        await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, error.Message), ct);
+        await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, error.Message) { Revision = plan.Revision }, ct);
     }
 
     private async Task<ImportShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
@@ -67,12 +67,16 @@ public sealed class ImportActivities(
         var (dataset, replace, batch) = ImportJobKind.Read(await specs.ReadAsync(run.JobId, cancellationToken));
         var known = await ColumnsOfAsync(dataset, replace, isOfCopies: batch is not null, cancellationToken);
         var files = new List<ImportFile>();
-        var waiting = await receipts.FindAsync(dataset, cancellationToken);
-        foreach (var (file, note) in waiting.Where(one => batch is null || (one.Note.Job == batch && one.Note.Started == one.File.ETag)))
-            files.Add(await DivideAsync(file, note.Options, known, cancellationToken));
+        var table = await tables.FindLogAsync(dataset, cancellationToken);
+        var options = LoadOptions.Of(table);
+        var waiting = (await receipts.FindAsync(dataset, cancellationToken))
+            .Where(one => batch is null || (one.Note.Job == batch && one.Note.Started == one.File.ETag))
+            .Where(one => !one.Note.IsCopy || !options.Ignores(one.File.Path)).ToList();
+        foreach (var (file, note) in waiting) files.Add(await DivideAsync(file, options.Complete(note.Options), known, cancellationToken));
 
-        var plan = await plans.WriteAsync(
-            run, new ImportPlan(dataset, replace, files) { IsOfCopies = batch is not null }, cancellationToken);
+        var isOfCopies = batch is not null || (!replace && waiting.Count > 0 && waiting.TrueForAll(one => one.Note.IsCopy));
+        var plan = new ImportPlan(dataset, replace, files) { IsOfCopies = isOfCopies, Revision = LoadOptions.RevisionOf(table) };
+        plan = await plans.WriteAsync(run, plan, cancellationToken);
         return plan is { Files.Count: 0, IsOfCopies: false }
             ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan"))
             : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
@@ -135,7 +139,7 @@ public sealed class ImportActivities(
         var hidden = (await pseudonyms.FindAsync(dataset, ct)).Columns;
         try
         {
-            return await ReadAsync(file, part, await ColumnsOfAsync(dataset, plan.Replaces, plan.IsOfCopies, ct), hidden, ct);
+            return await ReadAsync(plan, part, await ColumnsOfAsync(dataset, plan.Replaces, plan.IsOfCopies, ct), hidden, ct);
         }
         catch (DamagedFileException) when (hidden.Count > 0)
         {
@@ -147,8 +151,9 @@ public sealed class ImportActivities(
     }
 
     private async Task<ImportReport> ReadAsync(
-        ImportFile file, ImportPart part, KnownColumns known, IReadOnlyList<string> hidden, CancellationToken ct)
+        ImportPlan plan, ImportPart part, KnownColumns known, IReadOnlyList<string> hidden, CancellationToken ct)
     {
+        var file = plan.Files[part.File];
         using var folder = TaskFolder.Create();
         var isWhole = part.Part < 0 || file.Parts == 1;
         var (from, to) = isWhole ? (0, file.Length) : file.Range(part.Part);
@@ -158,6 +163,7 @@ public sealed class ImportActivities(
         {
             var (parquet, facts) = await TableFile.ConvertAsync(local, file.Path, file.Options, folder, ct, known);
             var written = await WriteAsync(await HideAsync(parquet), part.Target(file.Path), ct);
+            await SaveFindingsAsync(facts.Warnings);
             return new ImportReport(written, file.Length, 0, file.Length)
             {
                 HasHint = facts.Hint is not null,
@@ -165,6 +171,7 @@ public sealed class ImportActivities(
             };
         }
 
+        await SaveFindingsAsync([]);
         var target = folder.File("part.parquet");
         // The next part's range starts one byte before this one's ends.
         var converted = file.Layout is null
@@ -174,6 +181,13 @@ public sealed class ImportActivities(
         if (rows > 0) await WriteAsync(await HideAsync(target), part.Target(file.Path), ct);
         var warnings = part.Part == 0 ? file.Warnings : null;
         return new ImportReport(rows, to - from, from + start, from + end) { HasHint = warnings is not null, Warnings = warnings };
+
+        async Task SaveFindingsAsync(IReadOnlyList<string> found)
+        {
+            if (!plan.IsOfCopies) return;
+            var hash = hidden.Count == 0 ? await ContentHash.OfFileAsync(local, file.Path, ct) : null;
+            await WorkflowFiles.WriteAsync(store, part.FindingsPath(), new PartFindings(hash, found), ct);
+        }
 
         async Task<string> HideAsync(string parquet) => hidden.Count == 0 ? parquet : await pseudonyms.ReplaceAsync(parquet, file.Path, hidden, folder, ct);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -11,6 +12,9 @@ internal sealed class ImportCommitter(
     private readonly List<ImportFile> _sources = [];
     private readonly List<ObjectInfo> _added = [];
     private readonly List<UploadCommit> _commits = [];
+    private readonly HashSet<ImportFile> _known = [];
+    private readonly ConcurrentDictionary<string, Delivery> _deliveries = new();
+    private readonly Dictionary<string, int> _numbers = plan.Files.Index().ToDictionary(file => file.Item.Path, file => file.Index);
 
     private IObjectStore Store => catalog.Store;
 
@@ -28,9 +32,9 @@ internal sealed class ImportCommitter(
     {
         List<(ImportFile File, string Error)> rejected = [];
         if (plan.IsOfCopies)
-            rejected = await new CopiedBatch(plan, catalog, tables, receipts).CommitAsync(files => CommitAsync(files, ct), ct);
+            rejected = await new CopiedBatch(plan, catalog, tables, receipts).CommitAsync(FirstPartOf, CommitCopiesAsync, ct);
         else
-            await CommitAsync([.. plan.Files], ct);
+            await CommitAsync([.. plan.Files], [], ct);
 
         var outcome = Summarize([.. rejected.Select(one => Path.GetFileName(one.File.Path))]);
         try
@@ -45,34 +49,62 @@ internal sealed class ImportCommitter(
         }
 
         return rejected.Count > 0 && rejected.Count == plan.Files.Count ? throw new StorageException(rejected[0].Error) : outcome;
+
+        Task CommitCopiesAsync(ImportFile[] files) => CommitNewContentAsync(files, ct);
     }
 
     private static ResultColumn ToResult(ColumnSchema column) => new(column.Name, column.Type);
 
-    private async Task CommitAsync(ImportFile[] sources, CancellationToken ct)
+    private async Task CommitNewContentAsync(ImportFile[] sources, CancellationToken ct)
     {
-        var wanted = sources.ToHashSet();
-        var targets = plan.Files.Index().Where(file => wanted.Contains(file.Item)).SelectMany(TargetsOf).ToList();
+        var deliveries = await Concurrent.SelectAsync(sources, file => DescribeAsync(file, ct), ct);
+        // An earlier attempt of this task may have committed them.
+        var logged = (await tables.FindLogAsync(plan.Dataset, ct))?.LoggedObjects() ?? [];
+        var uncommitted = deliveries.Where((_, i) => !logged.Contains(FirstPartOf(sources[i]))).ToList();
+        var known = (await new KnownContent(catalog, tables, plan.Dataset).SettleAsync(uncommitted, ct)).Select(file => file.File.Path);
+        _known.UnionWith(sources.IntersectBy(known, file => file.Path));
+        if (sources.Except(_known).ToArray() is { Length: > 0 } others) await CommitAsync(others, deliveries, ct);
+    }
+
+    private async Task<Delivery> DescribeAsync(ImportFile file, CancellationToken ct)
+    {
+        if (_deliveries.TryGetValue(file.Path, out var described)) return described;
+        var parts = new List<PartFindings>();
+        foreach (var part in PartsOf(file))
+            parts.Add(await WorkflowFiles.FindAsync<PartFindings>(Store, part.FindingsPath(), ct) ?? new PartFindings(null, []));
+        var hash =
+            parts.Select(part => part.Hash).Aggregate((all, next) => all is null || next is null ? null : ContentHash.Of(all + next));
+        var blob = new ObjectInfo(DatasetFolders.Container, file.Path, file.Length, file.ETag, default);
+        return _deliveries[file.Path] = new Delivery(blob, hash, [.. parts.SelectMany(part => part.Warnings)]);
+    }
+
+    private async Task CommitAsync(ImportFile[] sources, IEnumerable<Delivery> copies, CancellationToken ct)
+    {
+        var targets = sources.SelectMany(PartsOf, (file, part) => part.Target(file.Path)).ToList();
         // A part without rows leaves no file.
         var found = await Concurrent.SelectAsync(targets, path => Store.FindAsync(DatasetFolders.Container, path, ct), ct);
         var files = found.OfType<ObjectInfo>().ToList();
         var empty = sources.Select(file => DatasetFolders.DataName(file.Path))
             .Except(files.Select(file => DatasetUploads.ShownName(file.Path)));
-        _commits.Add(await new UploadCommitter(Store, catalog, tables).CommitAsync(
+        _commits.Add(await new UploadCommitter(Store, catalog, tables) { Copies = copies.ToDictionary(copy => copy.Name) }.CommitAsync(
             plan.Dataset, files, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]));
         _sources.AddRange(sources);
         _added.AddRange(files);
     }
 
-    private IEnumerable<string> TargetsOf((int Index, ImportFile Item) file)
+    private IEnumerable<ImportPart> PartsOf(ImportFile file)
     {
-        var parts = run.Whole.Contains(file.Index) ? [-1] : Enumerable.Range(0, file.Item.Parts);
-        return parts.Select(part => new ImportPart(run.JobId, run.Run, file.Index, part).Target(file.Item.Path));
+        var parts = run.Whole.Contains(_numbers[file.Path]) ? [-1] : Enumerable.Range(0, file.Parts);
+        return parts.Select(part => new ImportPart(run.JobId, run.Run, _numbers[file.Path], part));
     }
+
+    private string FirstPartOf(ImportFile file) => PartsOf(file).First().Target(file.Path);
 
     private ImportOutcome Summarize(List<string> rejected)
     {
         var warnings = _commits.SelectMany(commit => commit.Summary.Warnings).ToList();
+        if (_known.Count > 0)
+            warnings.Insert(0, $"Not loaded again, as their content is known: {FileNames.Some([.. _known.Select(file => file.Path)])}.");
         if (rejected.Count > 0)
             warnings.Insert(0, $"Rejected: {FileNames.Some(rejected)}. 'pipeline datasets {plan.Dataset}' has the reasons.");
         var rows = _commits.Sum(commit => commit.Summary.RowsAdded);
@@ -85,7 +117,7 @@ internal sealed class ImportCommitter(
 
     private async Task FinishAsync(CancellationToken ct)
     {
-        await Concurrent.ForEachAsync(_sources, async source =>
+        await Concurrent.ForEachAsync(_sources.Concat(_known), async source =>
         {
             await RemoveOriginalAsync(Store, tables.Pseudonyms, plan.Dataset, source, ct);
             await receipts.CloseAsync(source.Path, new ImportedFile(source.ETag), ct);

@@ -12,6 +12,9 @@ internal sealed record ImportPlan(string Dataset, bool Replaces, IReadOnlyList<I
 {
     /// <summary>Whether they are a <see cref="CopiedBatch"/>, and not an upload, which is added whole or not at all.</summary>
     public bool IsOfCopies { get; init; }
+
+    /// <summary>The table's <see cref="LoadOptions.RevisionOf">rules</see> that the files are read by; null before version 1.5.</summary>
+    public string? Revision { get; init; }
 }
 
 /// <summary>A file of an import.</summary>
@@ -45,7 +48,15 @@ public sealed record ImportPart(string JobId, string Run, int File, int Part)
 {
     /// <summary>The file of the dataset that the part becomes. It counts once the dataset's log has it.</summary>
     internal string Target(string source) => DatasetUploads.ImportName(source, Run, Part + 1);
+
+    /// <summary>The file of the job that has the part's <see cref="PartFindings"/>.</summary>
+    internal string FindingsPath() => FormattableString.Invariant($"{JobFiles.Work(JobId, Run)}findings-{File}-{Part + 1}.json");
 }
+
+/// <summary>What reading a part of a copied blob has shown.</summary>
+/// <param name="Hash">Its <see cref="ContentHash"/>; null for a pseudonymised table.</param>
+/// <param name="Warnings">What was guessed, skipped or changed.</param>
+internal sealed record PartFindings(string? Hash, IReadOnlyList<string> Warnings);
 
 /// <summary>What became of a part.</summary>
 /// <param name="Rows">Its rows.</param>

@@ -19,6 +19,12 @@ public sealed record WaitingFile(TextOptions Options, bool IsHeld = false, strin
     /// <summary>How that job has ended without an outcome for the file; null if it has not.</summary>
     [JsonInclude]
     internal string? Failure { get; init; }
+
+    /// <summary>Whether it was copied into the folder, and not sent by a client.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsCopy { get; init; }
+
+    internal static WaitingFile Copy { get; } = new(TextOptions.None) { IsCopy = true };
 }
 
 /// <summary>What became of a file.</summary>
@@ -29,6 +35,10 @@ public sealed record ImportedFile(string ETag, string? Error = null)
     /// <summary>Whether it was uploaded as a raw file, which never becomes rows.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsRaw { get; init; }
+
+    /// <inheritdoc cref="UnloadedEntry.Revision"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Revision { get; init; }
 }
 
 /// <summary>
@@ -63,13 +73,27 @@ public sealed class ImportReceipts(IObjectStore store)
         if (TxtFiles.Is(file) && !await TxtFiles.IsDelimitedAsync(store, file, cancellationToken)) return false;
         try
         {
-            await WriteAsync(Waiting, file, new WaitingFile(TextOptions.None), WriteCondition.IfAbsent, cancellationToken);
+            await WriteAsync(Waiting, file, WaitingFile.Copy, WriteCondition.IfAbsent, cancellationToken);
             return true;
         }
         catch (ConditionFailedException)
         {
             return await FindNoteAsync<WaitingFile>(Waiting, file, cancellationToken) is not { IsHeld: true };
         }
+    }
+
+    /// <summary>Lets a rejected file wait again, unless its receipt has changed since it was listed.</summary>
+    internal async Task ReopenAsync(string file, ObjectInfo receipt, CancellationToken ct)
+    {
+        if (await store.DeleteIfMatchAsync(receipt.Container, receipt.Path, receipt.ETag, ct)) await NoteAsync(file, ct);
+    }
+
+    /// <summary>Lets a copied file stop waiting. Returns false for one that a client has sent.</summary>
+    internal async Task<bool> TryIgnoreAsync(string file, CancellationToken ct)
+    {
+        if (await FindWaitingAsync(file, ct) is { IsCopy: false }) return false;
+        await store.DeleteAsync(DatasetFolders.Container, WaitingPathOf(file), ct);
+        return true;
     }
 
     /// <summary>Notes that the API has stored a file, if it would otherwise be taken for a copied table.</summary>

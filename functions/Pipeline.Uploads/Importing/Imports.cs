@@ -69,7 +69,7 @@ public sealed class Imports(ImportReceipts receipts, JobService jobs, IObjectSto
             }
             else if (job is null ? folder.Now - noted > s_startTimeout : job.Status == JobStatus.Completed)
             {
-                await ChangeAsync(files, note => new WaitingFile(note.Options));
+                await ChangeAsync(files, note => note with { Started = null, Job = null, Failure = null });
             }
         }
 

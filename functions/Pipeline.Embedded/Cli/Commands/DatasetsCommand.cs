@@ -42,7 +42,7 @@ internal sealed class DatasetsCommand : Verb
     private static void AnswerOne(CliContext context, DatasetView dataset)
     {
         DatasetText.AnswerColumns(context, dataset);
-        DatasetText.NoteUnloaded(context, dataset);
+        DatasetText.NoteHealth(context, dataset);
     }
 
     private static void AnswerWithoutCopies(CliContext context, DatasetView[] datasets)

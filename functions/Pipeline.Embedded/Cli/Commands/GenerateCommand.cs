@@ -23,6 +23,11 @@ internal sealed class GenerateCommand : Verb
     private readonly Option<int?> _rows = CommonArguments.Number("--rows", "N", $"Receipt lines in 'sales' [default: {Shown.Number(UsualRows)}]", FewestRows, MostRows);
     private readonly Option<int?> _seed = CommonArguments.Number(
         "--seed", "S", "Random seed: the same seed and row count give the same files [default: 1]", 0, int.MaxValue);
+    private readonly Option<string?> _dailyFiles = new("--daily-files")
+    {
+        HelpName = "FOLDER",
+        Description = "Upload nothing, and write two months of 20 shops to a folder, as one CSV file per shop and day",
+    };
 
     public GenerateCommand()
         : base("generate", "Generate sample data and upload it")
@@ -31,6 +36,7 @@ internal sealed class GenerateCommand : Verb
         Arguments.Add(_what);
         Options.Add(_rows);
         Options.Add(_seed);
+        Options.Add(_dailyFiles);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples => [("generate retail --rows 5000000 --seed 1", "generate five million sales, partitioned by month")];
@@ -42,6 +48,19 @@ internal sealed class GenerateCommand : Verb
             throw new CliException(CliFault.Usage($"Cannot generate '{what}': only retail is supported.{NearestName.Hint(what, s_kinds)}"));
         var rows = parsed.GetValue(_rows) ?? UsualRows;
         var retail = new RetailGenerator(parsed.GetValue(_seed) ?? 1, rows);
+        if (parsed.GetValue(_dailyFiles) is not { } folder)
+        {
+            await UploadAsync(context, retail, rows);
+            return;
+        }
+
+        var files =
+            await RetailDeliveries.WriteAsync(retail, Path.GetFullPath(folder, context.Environment.WorkingFolder), context.Interrupted);
+        context.Out.WriteLine($"Wrote {Shown.Count(files, "file")}.");
+    }
+
+    private static async Task UploadAsync(CliContext context, RetailGenerator retail, int rows)
+    {
         using var folder = TaskFolder.Create();
         // The app first: where it cannot be had, nobody should wait for rows.
         await using var app = await context.ConnectAsync();

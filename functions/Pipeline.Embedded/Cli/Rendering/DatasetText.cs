@@ -34,14 +34,18 @@ internal static class DatasetText
         context.AnswerList(
             datasets, CliJson.Readable.DatasetViewArray, WriteCsv, Table(datasets), none: "There are no datasets yet; 'upload PATH DATASET' creates one.");
         foreach (var fault in datasets.Select(d => d.Fault).OfType<string>()) context.Note(Shown.Text(fault));
-        foreach (var dataset in datasets) NoteUnloaded(context, dataset);
+        var shown = new HashSet<string>();
+        foreach (var dataset in datasets)
+            NoteHealth(context, dataset with { Warnings = [.. dataset.Warnings?.Where(shown.Add) ?? []] });
     }
 
-    /// <summary>Lists the files that were copied into a dataset's folder and have not become rows.</summary>
-    public static void NoteUnloaded(CliContext context, DatasetView dataset)
+    /// <summary>Says what is wrong with a dataset, and lists the files that were copied into its folder and have not become rows.</summary>
+    public static void NoteHealth(CliContext context, DatasetView dataset)
     {
+        var ofUnloaded = UnloadedList.Describe(dataset.Name, dataset.UnloadedCount ?? 0);
+        JobText.Warn(context, [.. (dataset.Warnings ?? []).Where(warning => !warning.Contains(ofUnloaded, StringComparison.Ordinal))]);
         if (dataset is not { UnloadedCount: { } count, Unloaded: { } files }) return;
-        JobText.Warn(context, [$"{UnloadedList.Describe(dataset.Name, count)}."]);
+        JobText.Warn(context, [$"{ofUnloaded}."]);
         foreach (var file in files) context.Note(Shown.Text($"  {file.Path}: {file.Reason} {file.Remedy}"));
         if (count > files.Count) context.Note($"  And {Shown.Number(count - files.Count)} more.");
     }
@@ -56,6 +60,7 @@ internal static class DatasetText
             context.Out.WriteLine($"{Shown.Number(one.Rows ?? 0)} rows, {Shown.Count(one.Files, "file")}, {ByteSize.Format(one.Bytes)}{(one.Version is { } version ? $", version {Shown.Number(version)}" : "")}");
             if (one.Comment is { } comment) context.Out.WriteLine(Shown.Text(comment));
             foreach (var constraint in one.Constraints ?? []) context.Out.WriteLine($"Constraint {Shown.Text(constraint)}");
+            foreach (var (name, value) in one.Options?.AsEnumerable() ?? []) context.Out.WriteLine(Shown.Text($"Option {name} = {value}"));
             if (one.ClusterColumns is { } keys) context.Out.WriteLine($"Clustered by {Shown.Text(string.Join(", ", keys))}");
         });
 
@@ -76,6 +81,7 @@ internal static class DatasetText
             [.. datasets.OrderBy(dataset => dataset.Schema, StringComparer.Ordinal)],
             (new("schema"), d => hasSchemas ? d.Schema ?? SchemaNames.Public : null), (new("dataset"), d => d.Name),
             (new("files", true), d => Shown.Number(d.Files)), (new("size", true), d => ByteSize.Format(d.Bytes)),
+            (new("health"), d => d.Health),
             (new("not loaded", true), d => d.UnloadedCount is { } count ? Shown.Count(count, "file") : null),
             (new("partitioned by"), d => string.Join(", ", d.PartitionColumns)), (new("comment"), d => d.Comment));
     }

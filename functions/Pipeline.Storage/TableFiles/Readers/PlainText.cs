@@ -183,7 +183,9 @@ internal static class PlainText
             var dialect = TextDialect.Read(new StringReader(start), context);
             var first = length < head.Length ? start : start[..(start.LastIndexOf('\n') + 1)];
             var seen = dialect.Names.Select(_ => new TextColumn(context.Options)).ToList();
-            if (!dialect.HasQuotes || TextTable.Profile(new StringReader(first), dialect, seen, new ReadReport(), ct) == 0) return null;
+            var report = new ReadReport();
+            if (!dialect.HasQuotes || TextTable.Profile(new StringReader(first), dialect, seen, report, ct) == 0) return null;
+            if (report.Warnings.Contains(FileDefect.Subtotals)) return null;
             var last = Encoding.UTF8.GetString(rest.Span[(rest.Span.IndexOf((byte)'\n') + 1)..]);
             var withoutHeader = dialect with { FirstLine = 1 };
             if (length == head.Length) TextTable.Profile(new StringReader(last), withoutHeader, seen, new ReadReport(), ct);

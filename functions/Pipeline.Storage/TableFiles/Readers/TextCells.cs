@@ -14,6 +14,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     private long _emptyRows;
     private long _shortRows;
     private long _fences;
+    private bool _isShort;
 
     /// <inheritdoc/>
     public long Line { get; private set; } = 1;
@@ -56,7 +57,8 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
             if (Line < dialect.FirstLine) continue;
             CheckQuotes();
             if (IsSkipped()) continue;
-            if (Count < _namedColumns) _shortRows++;
+            _isShort = Count < _namedColumns;
+            if (_isShort) _shortRows++;
             return true;
         }
 
@@ -74,6 +76,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
 
         if (_fences > 0) report.Add($"Skipped {ReadReport.Plural(_fences, "line")} with only a Markdown fence.");
         if (_shortRows > 0) report.Add($"Filled {ReadReport.Plural(_shortRows, "row")} with nulls, for lack of values at the end.");
+        if (_isShort && _shortRows == 1 && !dialect.QuotesStrings) report.Add(FileDefect.TruncatedRow);
     }
 
     /// <inheritdoc/>

@@ -79,7 +79,15 @@ internal static class TextTable
 
         void AddTotal()
         {
-            for (var i = 0; i < total.Count; i++) columns[i].Add(new Cell(total[i].Kind, total[i].Text));
+            if (total.Count == 0) return;
+            if (IsSubtotal(columns, total.ConvertAll(cell => cell.Text.Trim()))) report.Add(FileDefect.Subtotals);
+            foreach (var (column, (kind, value)) in columns.Zip(total))
+            {
+                column.Add(new Cell(kind, value));
+                column.Point.EndSection();
+                column.Comma.EndSection();
+            }
+
             total.Clear();
         }
     }
@@ -156,6 +164,13 @@ internal static class TextTable
             throw new FormatException($"Line {row.Line} has {row.Count} values, but the table has {width} columns. "
                 + $"Quote values that contain '{dialect.Separator}'.");
         }
+    }
+
+    // A shop may be called Total, so all numbers of the row must be sums.
+    private static bool IsSubtotal(List<TextColumn> columns, List<string> row)
+    {
+        var numbers = columns.Zip(row).Where(cell => TextValues.IsNumber(cell.Second)).ToList();
+        return numbers.Count > 0 && numbers.TrueForAll(n => n.First.Point.IsSubtotal(n.Second) || n.First.Comma.IsSubtotal(n.Second));
     }
 
     private static bool StartsWithTotal(TextCells row)

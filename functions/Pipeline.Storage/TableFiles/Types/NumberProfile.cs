@@ -10,6 +10,7 @@ internal sealed class NumberProfile(DecimalMark mark)
     private const int LongDigits = 18;
 
     private double _sum;
+    private double _sectionSum;
     private long _count;
     private int? _writtenDecimals;
     private bool _hasSameDecimals = true;
@@ -59,6 +60,12 @@ internal sealed class NumberProfile(DecimalMark mark)
     public bool IsSum(ReadOnlySpan<char> value) => Fits && _count > 1 && TextValues.TryNumber(value, mark, out var number)
         && number != 0 && Math.Abs(number - _sum) <= Math.Abs(number) * 1e-9;
 
+    /// <summary>Whether a value is the sum of the cells since the last <see cref="EndSection"/>.</summary>
+    public bool IsSubtotal(ReadOnlySpan<char> value) => Fits && TextValues.TryNumber(value, mark, out var number)
+        && number != 0 && Math.Abs(number - _sectionSum) <= Math.Abs(number) * 1e-9;
+
+    public void EndSection() => _sectionSum = 0;
+
     /// <summary>Adds a cell that is infinite or NaN.</summary>
     public void AddNonFinite() => HasFractions = HasNonFinite = true;
 
@@ -85,6 +92,7 @@ internal sealed class NumberProfile(DecimalMark mark)
         if (kind == CellKind.String) AddString(value, plain, numeral);
         var number = TextNumbers.ToDouble(plain);
         _sum += number;
+        _sectionSum += number;
         _count++;
         return number;
     }

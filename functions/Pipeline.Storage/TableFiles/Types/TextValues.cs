@@ -14,7 +14,10 @@ internal static class TextValues
             .GetAlternateLookup<ReadOnlySpan<char>>();
 
     private static readonly HashSet<string> s_totals = new(StringComparer.OrdinalIgnoreCase)
-        { "total", "totals", "grand total", "sum", "summe", "gesamt", "gesamtsumme", "insgesamt", "somme", "totale", "suma", "totaal", "итого", "合計", "总计" };
+    {
+        "total", "totals", "grand total", "sum", "summe", "gesamt", "gesamtsumme", "insgesamt", "somme", "totale", "suma", "totaal",
+        "итого", "合計", "总计", "subtotal", "sub-total", "zwischensumme", "sous-total", "subtotale", "subtotaal", "小計", "小计",
+    };
 
     private static readonly string[] s_months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 

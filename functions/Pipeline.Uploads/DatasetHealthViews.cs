@@ -1,9 +1,10 @@
+using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
 
-/// <summary>Adds the files that are not loaded to the descriptions of datasets. A folder with only such files is described too.</summary>
-internal static class UnloadedViews
+/// <summary>Describes datasets with their health and their unloaded files. A folder with only such files is described too.</summary>
+internal static class DatasetHealthViews
 {
     private const int MaxInList = 3;
     private const int MaxInDescription = 1_000;
@@ -11,6 +12,7 @@ internal static class UnloadedViews
     public static async Task<IReadOnlyList<DatasetView>> ListAsync(DatasetCatalog catalog, CancellationToken ct)
     {
         var all = (await catalog.Summaries.ListAsync(ct)).FindAll(one => one.Dataset is not null || one.HasUnloadedFiles);
+        var health = new TableHealth(catalog);
         return await Concurrent.SelectAsync(all, WithFirstAsync, ct);
 
         async Task<DatasetView> WithFirstAsync(DatasetSummary summary)
@@ -18,6 +20,7 @@ internal static class UnloadedViews
             var dataset = summary.Dataset ?? Empty(summary.Name);
             try
             {
+                dataset = await WithHealthAsync(health, dataset, ct);
                 return summary.HasUnloadedFiles ? await WithFilesAsync(catalog.Store, dataset, MaxInList, ct) : dataset;
             }
             catch (DataPolicyException e)
@@ -29,17 +32,26 @@ internal static class UnloadedViews
 
     public static async Task<DatasetView> DescribeAsync(DatasetCatalog catalog, string name, CancellationToken ct)
     {
+        catalog = catalog.ForStatement();
+        var health = new TableHealth(catalog);
         try
         {
-            return await WithFilesAsync(catalog.Store, await catalog.DescribeAsync(name, ct), MaxInDescription, ct);
+            var dataset = await WithHealthAsync(health, await catalog.DescribeAsync(name, ct), ct);
+            return dataset.Health is null ? dataset : await WithFilesAsync(catalog.Store, dataset, MaxInDescription, ct);
         }
         catch (DatasetNotFoundException)
         {
             var empty = await WithFilesAsync(catalog.Store, Empty(name) with { Rows = 0, Columns = [] }, MaxInDescription, ct);
             if (empty.Unloaded is null) throw;
-            return empty;
+            var options = LoadOptions.Of((await catalog.Relations.FindAsync(name, ct)).Table).Values;
+            return await WithHealthAsync(health, empty with { Options = options.Count > 0 ? options : null }, ct);
         }
     }
+
+    private static async Task<DatasetView> WithHealthAsync(TableHealth health, DatasetView dataset, CancellationToken ct) =>
+        ObjectName.IsSegment(dataset.Name) && await health.FindAsync(dataset.Name, ct) is { Count: > 0 } issues
+            ? dataset with { Health = $"{HealthIssue.StateOf(dataset.Name, issues)}", Warnings = await health.DescribeAsync(issues, ct) }
+            : dataset;
 
     private static DatasetView Empty(string name) => new(name, 0, 0, [], Fault: $"Dataset '{name}' has no loaded files yet.");
 

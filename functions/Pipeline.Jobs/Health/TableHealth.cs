@@ -1,0 +1,200 @@
+using System.Runtime.CompilerServices;
+using BitFaster.Caching.Lru;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Jobs;
+
+/// <summary>Finds the issues of tables and of all that they are made from, for one request.</summary>
+/// <remarks>
+/// What a table's own log and folder show is always current. All else is cached for each of its versions for a few seconds, so that the
+/// requests of a query do not grow with the lineage.
+/// </remarks>
+internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
+{
+    /// <summary>How long an instance relies on what it has found in Blob storage.</summary>
+    public static readonly TimeSpan CachedFor = TimeSpan.FromSeconds(30);
+
+    private static readonly ConditionalWeakTable<DeltaLog, Cache> s_caches = [];
+
+    private readonly DatasetCatalog _datasets = catalog.ForStatement();
+    private readonly Cache _cache = usesCache ? s_caches.GetValue(catalog.Log, _ => new Cache(catalog)) : new Cache(catalog);
+
+    // The reader may have no right to the sources, so the app resolves them by itself.
+    private readonly DatasetCatalog _ofApp = catalog.ForOtherStatement();
+
+    /// <summary>The warnings of a query about the tables that it reads, for its user alone; null if there are none.</summary>
+    public async Task<IReadOnlyList<string>?> WarnUserAsync(DataUse use, CancellationToken ct) =>
+        ReadWarnings.Join(null, await DescribeAsync(await FindAsync(use, ct), ct));
+
+    /// <summary>Those of a job or an export, which others may see. They have details only of the tables that its query names.</summary>
+    public async Task<IReadOnlyList<string>?> WarnAllAsync(DataUse use, CancellationToken ct)
+    {
+        var named = DataUse.Datasets(use.Inputs.Except(use.ViewSources)).ToHashSet();
+        return ReadWarnings.Join(null, (await FindAsync(use, ct)).ConvertAll(issue => issue.ToWarning(named.Contains(issue.Table))));
+    }
+
+    /// <summary>The warnings of some issues, with details of the tables that the user may read.</summary>
+    public async Task<List<string>> DescribeAsync(List<HealthIssue> issues, CancellationToken ct)
+    {
+        var visible = issues.Count == 0 ? [] : await _datasets.Access.FilterAsync(issues, issue => DataUse.Dataset(issue.Table), ct);
+        return [.. issues.Select(issue => issue.ToWarning(visible.Contains(issue))).Distinct()];
+    }
+
+    /// <summary>The issues of a table and of its sources, the worst first.</summary>
+    public async Task<List<HealthIssue>> FindAsync(string name, CancellationToken ct)
+    {
+        var unloaded = FindUnloadedAsync(name, ct);
+        var alarms = ReadAlarmsAsync(ct);
+        var relation = _datasets.Relations.FindOrUnreadableAsync(name, ct);
+        await Task.WhenAll(unloaded, alarms, relation);
+        var issues = await unloaded;
+        if ((await relation).Table is not { } table) return issues;
+        issues.AddRange(InLog(table).Concat((await alarms).IssuesOf(table)));
+        if (!table.IsStaged && SourcesOf(table).Any())
+            issues.AddRange(await _cache.GetAsync($"{table.Metadata.Id}/{table.Version}", () => FromSourcesAsync(table, ct)));
+        return [.. issues.OrderByDescending(issue => issue.Cause.State)];
+    }
+
+    /// <summary>The same for any relation. A plain view has the issues of all that it reads.</summary>
+    public async Task<List<HealthIssue>> FindThroughViewsAsync(string name, CancellationToken ct)
+    {
+        if (!IsStored(name)) return [];
+        if (await _datasets.Relations.FindOrUnreadableAsync(name, ct) is not StoredDefinition) return await FindAsync(name, ct);
+        TableLocks.RunAsApp();
+        var (issues, seen, open) = (new List<HealthIssue>(), new HashSet<string> { name }, new Queue<string>([name]));
+        while (open.TryDequeue(out var next))
+        {
+            var relation = await _ofApp.Relations.FindOrUnreadableAsync(next, ct);
+            var sources = relation is StoredDefinition stored ? stored.View.Tables.Values.Where(IsStored) : [];
+            foreach (var source in sources.Where(seen.Add)) open.Enqueue(source);
+            if (relation is not StoredDefinition) issues.AddRange(await new TableHealth(_ofApp).FindAsync(next, ct));
+        }
+
+        return [.. issues.Distinct().OrderByDescending(issue => issue.Cause.State)];
+    }
+
+    /// <summary>The issues of materialized views, and of the tables that subscriptions use or that have a target, by name.</summary>
+    public async Task<Dictionary<string, List<HealthIssue>>> FindWatchedAsync(CancellationToken ct)
+    {
+        var alarms = await ReadAlarmsAsync(ct);
+        var views = (await _datasets.Relations.ListViewsAsync(ct)).OfType<RefreshedView>().Select(view => view.Name);
+        var names = views.Union(alarms.Subscribed).Union(alarms.WithTargets).Where(IsStored).ToList();
+        return names.Zip(await Concurrent.SelectAsync(names, name => FindAsync(name, ct), ct)).ToDictionary();
+    }
+
+    private static IEnumerable<string> SourcesOf(DeltaSnapshot table, bool onlyDirect = false)
+    {
+        var current = TableLineage.Of(table.Metadata).Sources
+            .Where(source => source is { IsReplaced: false, EndedAt: null } && (source.Via is null || !onlyDirect));
+        var ofView = ViewState.Of(table)?.Sources.Select(source => source.Dataset) ?? [];
+        return DataUse.Datasets(current.Select(source => source.Name)).Union(ofView).Where(name => IsStored(name) && name != table.Dataset);
+    }
+
+    private static bool IsStored(string name) => ObjectName.IsSegment(name) && !ConnectedName.Is(name) && !SchemaNames.IsTemporary(name);
+
+    private static IEnumerable<HealthIssue> InLog(DeltaSnapshot table)
+    {
+        var name = table.Dataset;
+        foreach (var same in FileRecords.DefectsOf(table).GroupBy(one => one.Defect.Kind))
+        {
+            var (file, defect) = same.Last();
+            var others = same.Count() > 1 ? $" information_schema.files lists {same.Count() - 1} more." : "";
+            yield return new(name, HealthCause.DefectiveFiles, $"'{name}' has loaded '{file.ShownName()}'. {defect.Explain(name)}{others}");
+        }
+
+        foreach (var (check, action, count) in CheckResult.Of(table.Metadata).Where(result => result.Violations > 0))
+        {
+            yield return action == CheckAction.Quarantine
+                ? new(name, HealthCause.Quarantine, $"the check '{check}' of '{name}' has set aside {ReadReport.Plural(count, "row")}.")
+                : new(name, HealthCause.FailedCheck, $"the check '{check}' of '{name}' has {ReadReport.Plural(count, "violation")}.");
+        }
+    }
+
+    private async Task<List<HealthIssue>> FindAsync(DataUse use, CancellationToken ct)
+    {
+        var found = await Task.WhenAll(use.InputDatasets.Except(use.OutputDatasets).Where(IsStored).Select(name => FindAsync(name, ct)));
+        return [.. found.SelectMany(issues => issues).Distinct().Where(issue => !use.OutputDatasets.Contains(issue.Table))];
+    }
+
+    private Task<HealthAlarms> ReadAlarmsAsync(CancellationToken ct) => _ofApp.Relations.OnceAsync(
+        "", nameof(HealthAlarms), () => _cache.GetAsync(nameof(HealthAlarms), () => HealthAlarms.ReadAsync(_ofApp.Store, ct)));
+
+    private async Task<List<HealthIssue>> FindUnloadedAsync(string name, CancellationToken ct)
+    {
+        if (!await UnloadedList.ExistsAsync(_datasets.Store, _datasets.Relations, name, ct)) return [];
+        AccessContext.Leave();
+        return await OrUnreadableAsync(name, async () =>
+            await UnloadedList.SummarizeAsync(_ofApp.Store, name, ct) is { } text ? [new(name, HealthCause.UnloadedFiles, text)] : []);
+    }
+
+    // A lineage lists the sources of its sources too.
+    private async Task<List<HealthIssue>> FromSourcesAsync(DeltaSnapshot table, CancellationToken ct)
+    {
+        TableLocks.RunAsApp();
+        var inherited = await Concurrent.SelectAsync([.. SourcesOf(table)], OfSourceOnceAsync, ct);
+        return [.. await OrUnreadableAsync(table.Dataset, () => FindLagAsync(table, ct)), .. inherited.SelectMany(issues => issues)];
+
+        Task<List<HealthIssue>> OfSourceOnceAsync(string name) =>
+            _ofApp.Relations.OnceAsync(name, nameof(TableHealth), () => OrUnreadableAsync(name, () => OfSourceAsync(name, ct)));
+    }
+
+    private async Task<List<HealthIssue>> OfSourceAsync(string name, CancellationToken ct)
+    {
+        var unloaded = FindUnloadedAsync(name, ct);
+        var relation = _ofApp.Relations.FindAsync(name, ct);
+        await Task.WhenAll(unloaded, relation);
+        if ((await relation).Table is not { } table) return await unloaded;
+        return [.. await unloaded, .. InLog(table), .. (await ReadAlarmsAsync(ct)).IssuesOf(table), .. await FindLagAsync(table, ct)];
+    }
+
+    private static async Task<List<HealthIssue>> OrUnreadableAsync(string name, Func<Task<List<HealthIssue>>> find)
+    {
+        try
+        {
+            return await find();
+        }
+        catch (StorageException e) when (!e.IsUnavailable)
+        {
+            return [new(name, HealthCause.Unreadable, $"'{name}' or one of its sources cannot be read.")];
+        }
+    }
+
+    // A freshness target says how far behind a table may be. Any other copy is a snapshot, unless files are still being delivered.
+    private async Task<List<HealthIssue>> FindLagAsync(DeltaSnapshot table, CancellationToken ct)
+    {
+        var name = table.Dataset;
+        if ((await ReadAlarmsAsync(ct)).WithTargets.Contains(name)) return [];
+        if (ViewState.Of(table) is { } view)
+        {
+            var changed = await Concurrent.SelectAsync(view.Sources, HasChangedAsync, ct);
+            return changed.Contains(true)
+                ? [new(name, HealthCause.Behind, $"a source of '{name}' has changed since its last refresh.")] : [];
+        }
+
+        var sources = await Concurrent.SelectAsync([.. SourcesOf(table, onlyDirect: true)], one => _ofApp.Relations.FindAsync(one, ct), ct);
+        // The times of blobs are whole seconds.
+        var written = table.CommittedAt.AddSeconds(1);
+        return sources.Any(source => FileRecords.Of(source.Table).Values.Any(file => file.Hash is not null && file.At > written))
+            ? [new(name, HealthCause.Behind, $"a source of '{name}' has loaded files since it was written.")] : [];
+
+        async Task<bool> HasChangedAsync(ViewSource source) =>
+            IsStored(source.Dataset) && source.Version is { } read && await DataChanges.HaveFollowedAsync(_ofApp, source, read, ct);
+    }
+
+    private sealed class Cache(DatasetCatalog catalog)
+    {
+        private readonly bool _isLocal = catalog.Store.Innermost() is DirectoryObjectStore;
+        private readonly TimeProvider _time = catalog.Time;
+        private readonly ConcurrentLru<string, (long At, object Value)> _entries = new(capacity: 4_096);
+
+        public async Task<T> GetAsync<T>(string key, Func<Task<T>> read) where T : class
+        {
+            if (_entries.TryGet(key, out var known) && _time.GetElapsedTime(known.At) < CachedFor) return (T)known.Value;
+            var started = _time.GetTimestamp();
+            var value = await read();
+            if (!_isLocal) _entries.AddOrUpdate(key, (started, value));
+            return value;
+        }
+    }
+}

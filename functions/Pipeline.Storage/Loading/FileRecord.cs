@@ -1,0 +1,75 @@
+using System.Text.Json.Serialization;
+
+namespace Pipeline.Storage;
+
+/// <summary>Why the rows of a loaded file may be wrong. The names are stored.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<FileDefectKind>))]
+internal enum FileDefectKind
+{
+    MissingColumns,
+    Duplicate,
+    TruncatedRow,
+    Subtotals,
+}
+
+/// <summary>A reason to doubt the rows of a loaded file.</summary>
+/// <param name="Kind">Its kind.</param>
+/// <param name="Subject">The missing columns, or the file with the same content; otherwise empty.</param>
+internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
+{
+    public const string TruncatedRow = "Its last row lacks values, so the file may be truncated.";
+    public const string Subtotals = "It has subtotal rows, whose amounts are counted twice.";
+
+    /// <summary>The defect that a reader's warning reports; null for another warning.</summary>
+    public static FileDefect? Of(string warning)
+    {
+        if (warning.EndsWith(TruncatedRow, StringComparison.Ordinal)) return new FileDefect(FileDefectKind.TruncatedRow);
+        return warning.EndsWith(Subtotals, StringComparison.Ordinal) ? new FileDefect(FileDefectKind.Subtotals) : null;
+    }
+
+    public bool IsAllowedBy(LoadOptions options) => Kind switch
+    {
+        FileDefectKind.MissingColumns or FileDefectKind.TruncatedRow => options.MissingColumns == LoadPolicy.Allow,
+        FileDefectKind.Duplicate => options.Duplicates == LoadPolicy.Allow,
+        _ => false,
+    };
+
+    /// <summary>What is wrong, and what to do.</summary>
+    public string Explain(string dataset) => Kind switch
+    {
+        FileDefectKind.MissingColumns => $"It lacks the values of {Subject}. "
+            + $"Deliver a corrected file, or run {LoadOptions.Statement(dataset, "missing_columns", "allow")}.",
+        FileDefectKind.Duplicate => $"It has the same content as '{Subject}'. Remove it with 'pipeline datasets delete {dataset} --file', "
+            + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
+        FileDefectKind.TruncatedRow => $"{TruncatedRow} Deliver the whole file.",
+        _ => $"{Subtotals} Deliver it without them.",
+    };
+}
+
+/// <summary>What a table's log says of a file that was loaded.</summary>
+/// <param name="Name">Its path in the table's folder, as <see cref="UploadOrigin"/> has it.</param>
+/// <param name="Rows">The rows that it had.</param>
+/// <param name="At">When it was loaded.</param>
+internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
+{
+    /// <summary>The <see cref="ContentHash"/> of a copied blob; null for an upload, and in a pseudonymised table.</summary>
+    public string? Hash { get; init; }
+
+    /// <summary>What was guessed, skipped or changed; null if nothing was.</summary>
+    public string? Notes { get; init; }
+
+    /// <summary>Null if it has none.</summary>
+    public IReadOnlyList<FileDefect>? Defects { get; init; }
+
+    /// <summary>Whether a query has rewritten the table since, so that its rows can no longer be told from others.</summary>
+    public bool IsUntracked { get; init; }
+
+    /// <summary>Its path as it was delivered.</summary>
+    public string ShownName() => RowOrigins.AsUploaded(Name);
+
+    /// <summary>Equal for files with equal rows, of which partition folders are a part; null if that is unknown.</summary>
+    public string? ContentKey() => Hash is null || Rows == 0 ? null : ContentKeyOf(Name, Hash);
+
+    public static string ContentKeyOf(string name, string hash) =>
+        string.Join('/', name.Split('/')[..^1].Where(HivePartition.IsPartition).Append(hash));
+}

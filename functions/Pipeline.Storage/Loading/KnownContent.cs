@@ -1,0 +1,105 @@
+namespace Pipeline.Storage;
+
+/// <summary>
+/// Recognises copied blobs whose rows a table has already: those with new metadata, and those that were moved or compressed. One commit
+/// without a change of rows records them, so that what SQL has done to their rows stays.
+/// </summary>
+internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables, string dataset)
+{
+    private IObjectStore Store => catalog.Store;
+
+    /// <summary>Records those that are known, and returns them.</summary>
+    /// <exception cref="IncompatibleColumnsException">Whether one has new content cannot be told.</exception>
+    public async Task<List<Delivery>> SettleAsync(IReadOnlyList<Delivery> deliveries, CancellationToken ct)
+    {
+        var known = new List<Delivery>();
+        if (await tables.FindLogAsync(dataset, ct) is not { } seen || !await HasKnownAsync(seen)) return known;
+        await tables.CommitAsync(dataset, async table =>
+        {
+            known = [];
+            if (table is null) return null;
+            var moves = await FindMovesAsync(table, deliveries, ct);
+            var touched = deliveries.Where(file => IsUnchanged(table, file)).ToList();
+            known = [.. touched, .. moves.Values];
+            return await ChangeAsync(table, touched, moves, ct) is not { Added: [], Discarded: [], Transactions: [] } and var change
+                ? change : null;
+        }, ct);
+        return known;
+
+        async Task<bool> HasKnownAsync(DeltaSnapshot table) =>
+            deliveries.Any(file => IsUnchanged(table, file)) || (await FindMovesAsync(table, deliveries, ct)).Count > 0;
+    }
+
+    private static bool IsParquet(Delivery file) => DatasetFolders.IsDataFile(file.File.Path);
+
+    private DeltaAdd Describe(Delivery file) => TableCommitter.Describe(dataset, file.File);
+
+    private bool IsUnchanged(DeltaSnapshot table, Delivery file)
+    {
+        var key = Describe(file).Key;
+        // No writer uses such a name twice.
+        if (IsParquet(file) && DeltaPath.HasUuid(file.File.Path))
+            return !table.Files.ContainsKey(key) && table.Removed.GetValueOrDefault(key)?.Size == file.File.Length;
+        if (file.Hash is null || FileRecords.Of(table).GetValueOrDefault(file.Name)?.Hash != file.Hash) return false;
+        if (ContentHash.IsExact(file.File)) return true;
+
+        // Loading it again is right whatever its content, as long as nothing has changed its rows.
+        if (table.Files.ContainsKey(key)) return false;
+        throw new IncompatibleColumnsException($"'{file.Name}' has a new version with the same Parquet footer, and its rows have been "
+            + "rewritten since it was loaded. If only its metadata has changed, delete it. If it is a correction, upload it.");
+    }
+
+    // By former name.
+    private async Task<Dictionary<string, Delivery>> FindMovesAsync(DeltaSnapshot table, IEnumerable<Delivery> files, CancellationToken ct)
+    {
+        var records = FileRecords.Of(table);
+        var moves = new Dictionary<string, Delivery>();
+        if (LoadOptions.Of(table).Duplicates == LoadPolicy.Allow) return moves;
+        var byContent = records.Values.ToLookup(record => record.ContentKey());
+        var pairs = files.Where(file => file.Hash is not null && !records.ContainsKey(file.Name))
+            .SelectMany(file => byContent[FileRecord.ContentKeyOf(file.Name, file.Hash!)], (file, old) => (New: file, Old: old)).ToList();
+        var names = pairs.Select(pair => pair.Old.ShownName()).Distinct().ToList();
+        var blobs = await Concurrent.SelectAsync(names, name => Store.FindAsync(DatasetFolders.Container, $"{dataset}/{name}", ct), ct);
+        var gone = names.Where((_, i) => blobs[i] is null).ToHashSet();
+        var moved = new HashSet<string>();
+        foreach (var (file, old) in pairs.Where(pair => gone.Contains(pair.Old.ShownName())))
+        {
+            var isInPlace = table.Files.ContainsKey((DeltaPath.FromObject(dataset, $"{dataset}/{old.Name}"), null));
+            if ((IsParquet(file) || !isInPlace) && !moves.ContainsKey(old.Name) && moved.Add(file.Name)) moves[old.Name] = file;
+        }
+
+        return moves;
+    }
+
+    private async Task<TableChange> ChangeAsync(
+        DeltaSnapshot table, List<Delivery> touched, Dictionary<string, Delivery> moves, CancellationToken ct)
+    {
+        List<DeltaAdd> added = [], removed = [], discarded = [];
+        var renames = moves.ToDictionary(move => move.Key, move => move.Value.Name);
+        foreach (var (name, file) in moves.Concat(touched.ToDictionary(file => file.Name)).Where(pair => IsParquet(pair.Value)))
+        {
+            var blob = Describe(file);
+            if (table.Files.GetValueOrDefault((DeltaPath.FromObject(dataset, $"{dataset}/{name}"), null)) is not { } live)
+            {
+                discarded.Add(blob);
+                continue;
+            }
+
+            // The blob itself is one of the table's data files.
+            added.Add(live with { Path = blob.Path, ModificationTime = blob.ModificationTime });
+            if (renames.Remove(name)) removed.Add(live);
+        }
+
+        var rewritten = await UploadOrigin.RenameAsync(Store, tables.Rewriter, table, renames, ct);
+        var records = moves.Select(move => FileRecords.Of(table)[move.Key])
+            .Select(old => old with { Name = moves[old.Name].Name, Notes = $"Moved from '{old.ShownName()}'." });
+        return new TableChange("OPTIMIZE")
+        {
+            DataChange = false,
+            Added = [.. added, .. rewritten.Select(pair => pair.New)],
+            Removed = [.. removed, .. rewritten.Select(pair => pair.Old)],
+            Discarded = discarded,
+            Transactions = FileRecords.ReplaceAll(table, FileRecords.After(table, moves.Keys, [.. records])),
+        };
+    }
+}

@@ -1,0 +1,132 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>A file that has been read for its table.</summary>
+/// <param name="File">The version that was read.</param>
+/// <param name="Hash">The <see cref="ContentHash"/> of a copied blob; null if it is not recorded.</param>
+/// <param name="Warnings">What its reader has reported.</param>
+internal sealed record Delivery(ObjectInfo File, string? Hash, IReadOnlyList<string> Warnings)
+{
+    /// <summary>Its name in a <see cref="FileRecord"/>.</summary>
+    public string Name => NameOf(File.Path);
+
+    public static string NameOf(string path) => DatasetUploads.ShownName(DatasetFolders.DataName(path))[(path.IndexOf('/') + 1)..];
+}
+
+/// <summary>Holds uploaded and copied files to their table's <see cref="LoadOptions"/>, and makes their records.</summary>
+/// <param name="dataset">The table's name.</param>
+/// <param name="table">The version before the commit; null for none.</param>
+/// <param name="now">The time of the commit.</param>
+internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOffset now)
+{
+    private const int MaxNotesLength = 200;
+
+    private static readonly StringComparer s_names = StringComparer.OrdinalIgnoreCase;
+
+    private readonly LoadOptions _options = LoadOptions.Of(table);
+
+    /// <summary>The files that were copied, by name. Nobody reads their warnings, so they are held to more than uploads.</summary>
+    public IReadOnlyDictionary<string, Delivery> Copies { get; init; } = new Dictionary<string, Delivery>();
+
+    /// <summary>Whether the table takes its columns from the files. The first one then stands for it.</summary>
+    public bool TakesSchema { get; init; }
+
+    /// <summary>Sorts files so that those with the most common columns come first. Among equals, those with fewer strings do.</summary>
+    public static T[] MostTypicalFirst<T>(IEnumerable<(T File, ParquetFooter? Footer)> files) =>
+    [
+        .. files.GroupBy(file => string.Join('\n', file.Footer?.Columns.Select(column => $"{column.Name} {column.Type}") ?? []))
+            .OrderByDescending(same => same.Count())
+            .ThenBy(same => same.First().Footer?.Columns.Count(column => column.Type == "VARCHAR" || column.Name == "column1"))
+            .SelectMany(same => same.Select(file => file.File)),
+    ];
+
+    /// <summary>The actions that record some new data files.</summary>
+    /// <param name="files">The files. A large delivery has several.</param>
+    /// <param name="replaced">The names whose earlier rows the commit removes; null for all.</param>
+    /// <exception cref="IncompatibleColumnsException">One is rejected.</exception>
+    public List<DeltaTransaction> Admit(IReadOnlyList<DatasetFile> files, IEnumerable<string>? replaced)
+    {
+        var earlier = replaced is null || table?.Files.Count == 0 ? null : table;
+        var records = new List<FileRecord>();
+        foreach (var parts in files.GroupBy(file => Delivery.NameOf(file.Object.Path)))
+        {
+            if (FileRecords.Of(earlier).GetValueOrDefault(parts.Key) is { IsUntracked: true } lost) throw CannotReplace(lost);
+            var record = Describe(new FileRecord(parts.Key, parts.Sum(file => file.Footer.Rows), now), parts.First(), files[0]);
+            if (record is not { Hash: null, Defects: null }) records.Add(record);
+        }
+
+        var after = FileRecords.After(earlier, replaced ?? [], records);
+        if (_options.Duplicates == LoadPolicy.Reject) RejectDuplicates(after.IntersectBy(records.Select(one => one.Name), one => one.Name));
+        return FileRecords.ReplaceAll(table, after);
+    }
+
+    private static IncompatibleColumnsException Rejected(FileRecord file, string reason) => new($"'{file.ShownName()}' {reason}");
+
+    // A field of JSON or Avro may be absent from a whole file only because no record has it.
+    private static bool HasOptionalColumns(FileRecord file)
+    {
+        Packed.Is(file.ShownName(), out var name);
+        return TableFile.IsJson(name) || AvroTable.Is(name);
+    }
+
+    private FileRecord Describe(FileRecord record, DatasetFile file, DatasetFile first)
+    {
+        var copy = Copies.GetValueOrDefault(record.Name);
+        var warnings = copy?.Warnings ?? [];
+        var defects = warnings.Select(FileDefect.Of).Append(CheckColumns(record, file, first)).OfType<FileDefect>().Distinct().ToList();
+        if (_options.MissingColumns == LoadPolicy.Reject && defects.Exists(defect => defect.Kind == FileDefectKind.TruncatedRow))
+            throw Rejected(record, "lacks values in its last row, so it may be truncated. Deliver the whole file.");
+        var notes =
+            string.Join(' ', warnings.Where(text => FileDefect.Of(text) is null).Select(text => text.Split(". ")[0].TrimEnd('.') + '.'));
+        return record with
+        {
+            Hash = copy?.Hash,
+            Defects = defects.Count > 0 ? defects : null,
+            Notes = notes.Length > 0 ? string.Concat(notes.EnumerateRunes().Take(MaxNotesLength)) : null,
+        };
+    }
+
+    private FileDefect? CheckColumns(FileRecord record, DatasetFile file, DatasetFile first)
+    {
+        var expected = TakesSchema ? first.Footer.Columns.Select(column => new ColumnDefinition(column.Name, column.Type)).ToList()
+            : [.. table!.Columns.Select(ColumnDefinition.Of)];
+        var own = file.Footer.Columns.Select(column => column.Name).Union(TakesSchema ? [] : table!.Metadata.PartitionColumns).ToList();
+        var added = own.Except(expected.Select(column => column.Name), s_names).ToList();
+        var absent = expected.ExceptBy(own, column => column.Name, s_names).ToList();
+        if (added.Count > 0 && _options.NewColumns == LoadPolicy.Reject)
+        {
+            throw Rejected(record, $"has {ReadReport.Names(added)}, which the table lacks. Correct its header, "
+                + $"or run {LoadOptions.Statement(dataset, "new_columns", "allow")}.");
+        }
+
+        if (record.Rows == 0 || (_options.MissingColumns is null && HasOptionalColumns(record))) return null;
+        var remedy = $"run {LoadOptions.Statement(dataset, "missing_columns", "warn")}.";
+        if (added.Count > 0 && absent.Count > 0 && _options.MissingColumns is null && Copies.ContainsKey(record.Name))
+        {
+            throw Rejected(record, "seems to have a renamed or missing header: "
+                + $"it lacks {ReadReport.Names([.. absent.Select(column => column.Name)])} "
+                + $"and has {ReadReport.Names(added)}. Correct the header. To load it as it is, {remedy}");
+        }
+
+        var missing = absent.Where(column => column.Default is null).Select(column => column.Name).ToList();
+        if (missing.Count == 0 || _options.MissingColumns == LoadPolicy.Allow) return null;
+        return _options.MissingColumns == LoadPolicy.Reject
+            ? throw Rejected(record, $"lacks {ReadReport.Names(missing)}. Correct its header, or {remedy}")
+            : new FileDefect(FileDefectKind.MissingColumns, FileNames.Some(missing));
+    }
+
+    private void RejectDuplicates(IEnumerable<FileRecord> added)
+    {
+        foreach (var file in added)
+        {
+            if (file.Defects?.FirstOrDefault(defect => defect.Kind == FileDefectKind.Duplicate) is not { } same) continue;
+            throw Rejected(file, $"has the same content as '{same.Subject}'. Delete it, "
+                + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.");
+        }
+    }
+
+    private IncompatibleColumnsException CannotReplace(FileRecord file) => Rejected(
+        file, $"was loaded before a query rewrote '{dataset}', so its earlier rows cannot be found. Remove them with DELETE FROM "
+            + $"{SqlText.Name(dataset)} WHERE …, and deliver the file under a new name.");
+}
