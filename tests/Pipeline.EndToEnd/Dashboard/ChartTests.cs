@@ -6,6 +6,16 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class ChartTests(DashboardSite site)
 {
+    private const string CountColouredPixels = """
+        async png => {
+          const image = await createImageBitmap(new Blob([Uint8Array.from(atob(png), c => c.charCodeAt(0))]));
+          const context = new OffscreenCanvas(image.width, image.height).getContext("2d");
+          context.drawImage(image, 0, 0);
+          const { data } = context.getImageData(0, 0, image.width, image.height);
+          return data.filter((red, i) => i % 4 === 0 && Math.abs(red - data[i + 2]) > 60).length;
+        }
+        """;
+
     [SkippableFact]
     public async Task Chart_IsSplitByDefault_AndReturnsWithItsSavedQuery()
     {
@@ -76,6 +86,25 @@ public sealed class ChartTests(DashboardSite site)
 
         Assert.Equal(Enumerable.Range(0, 29).Select(i => $"International airport {i}"), labels);
         await tab.LooksRightAsync("bars");
+    }
+
+    [SkippableFact]
+    public async Task Chart_OfMonths_HasALinkAndAnImage()
+    {
+        await using var tab =
+            await ChartAsync("select make_date(2026, 10 + i % 2, 1) as month, 's' || i // 2 as shop, i from range(4) r(i)");
+        await tab.SeesAsync("Nov 2026");
+        var image = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download image").ClickAsync());
+        var png = await File.ReadAllBytesAsync(await image.PathAsync());
+        Assert.InRange(await tab.Page.EvaluateAsync<int>(CountColouredPixels, Convert.ToBase64String(png)), 5_000, 100_000);
+        await tab.Page.GetByLabel("Type").SelectOptionAsync("scatter");
+
+        await using var other = await site.OpenAsync((await tab.Link("Link to this chart").GetAttributeAsync("href"))![1..]);
+        await other.SeesAsync("Check the SQL of this link");
+        await other.Button("Run").ClickAsync();
+
+        await SeesChartAsync(other, "i by month. s0:");
+        Assert.Equal("scatter", await other.Page.GetByLabel("Type").InputValueAsync());
     }
 
     private static Task SeesChartAsync(DashboardPage tab, string description) =>

@@ -14,6 +14,30 @@ public sealed class TablePageTests(DashboardSite site)
         "create table orders as from (values (1, 'a', 10), (2, 'a', 30), (3, 'b', null)) t(id, shop, amount)";
 
     [SkippableFact]
+    public async Task DegradedTable_SaysWhy_AndIsFreshAfterAChangeOfItsLoadOptions()
+    {
+        await using var app = await RunningApp.StartAsync();
+        await app.ExecuteAsync("create table sales (shop int, amount int) with (sheet = 'Sales')");
+        await app.UploadAsync("sales", "a.csv", "shop\n1\n"u8.ToArray());
+        using var completed = await app.PostAsync("", "api/datasets/sales/complete");
+        using var added =
+            await app.Http.PutAsJsonAsync("api/subscriptions/total", new { kind = "batch", name = "total", query = "from sales" });
+        await using var tab = await site.OpenAsync("/jobs", app: app);
+        await tab.Labelled("Subscriptions").GetByText("sales").ClickAsync();
+        await tab.SeesAsync("Degraded: Rows may be wrong");
+
+        await tab.Button("Change options").ClickAsync();
+        await tab.Labelled("Missing columns").SelectOptionAsync("allow");
+        await tab.Labelled("Files to ignore").FillAsync("it's*");
+        await tab.Labelled("Sheet").FillAsync("");
+        await tab.LooksRightAsync("load-options");
+        await tab.Button("Save options").ClickAsync();
+
+        await SeesAsync(tab.Page.GetByText("exclude = 'it''s*', missing_columns = 'allow'", new() { Exact = true }));
+        await SeesAsync(tab.Labelled("Overview").GetByText("Fresh"));
+    }
+
+    [SkippableFact]
     public async Task Edit_OfAMaterializedView_ChangesOnlyWhatWasEdited()
     {
         await using var app = await RunningApp.StartAsync();

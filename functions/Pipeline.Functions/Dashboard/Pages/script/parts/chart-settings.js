@@ -52,6 +52,14 @@ export const withKind = (settings, kind, columns) => {
 export const toStored = ({ kind, x, ys, by }, columns) =>
   ({ kind, x: columns[x].name, ys: ys.map(y => columns[y].name), by: columns[by]?.name });
 
+/** The address of a query with stored settings. */
+export const toLink = (sql, { kind, x, ys, by }) =>
+  `#/query?${new URLSearchParams([["sql", sql], ["chart", kind], ["x", x], ...ys.map(y => ["y", y]), ...by ? [["by", by]] : []])}`;
+
+/** The stored settings in the parameters of such an address; null if they name no chart. */
+export const fromLink = query => Object.hasOwn(kinds, query.get("chart"))
+  ? { kind: query.get("chart"), x: query.get("x"), ys: query.getAll("y"), by: query.get("by") } : null;
+
 /** Null if there are no stored settings, or they do not fit the columns. */
 export const fromStored = (stored, columns) => {
   if (!stored) return null;

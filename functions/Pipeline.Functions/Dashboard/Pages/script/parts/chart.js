@@ -95,13 +95,16 @@ export const lines = (series, options) => {
   if (y1 - y0 < Math.abs(y1) * 1e-7) [y0, y1] = [(y0 + y1) / 2, (y0 + y1) / 2];
   if (y0 === y1) [y0, y1] = y0 === 0 ? [0, 1] : [y0 - Math.abs(y0) * 0.05, y1 + Math.abs(y1) * 0.05];
   const isTime = options.x === "time";
+  const isMonthly = isTime && all.every(([x]) => x === new Date(new Date(x).setDate(1)).setHours(0, 0, 0, 0));
+  const timeSteps = isMonthly ? monthSteps : clockSteps;
   if (x0 === x1) [x0, x1] = isTime ? [x0 - 5000, x1 + 5000] : [x0 - 0.5, x1 + 0.5];
 
   const paint = W => {
     const yTicks = steps(y0, y1, H < 220 ? 3 : 4), yTexts = labels(yTicks), left = 14 + LETTER * Math.max(...yTexts.map(text => text.length));
     const X = x => left + (x - x0) / (x1 - x0) * (W - left - RIGHT), Y = y => H - BOTTOM - (y - y0) / (y1 - y0) * (H - TOP - BOTTOM);
-    const xTicks = (isTime ? clockSteps : steps)(x0, x1, Math.max(2, Math.floor(W / (isTime ? 130 : 90)))).filter(tick => !options.whole || Number.isInteger(tick));
-    const xTexts = isTime ? xTicks.map(tick => clock(tick, x1 - x0)) : labels(xTicks);
+    const wanted = Math.max(2, Math.floor(W / (isTime ? 130 : 90)));
+    const xTicks = (isTime ? timeSteps : steps)(x0, x1, wanted).filter(tick => !options.whole || Number.isInteger(tick));
+    const xTexts = isTime ? xTicks.map(tick => clock(tick, isMonthly ? Infinity : x1 - x0)) : labels(xTicks);
     const tip = h("div", { class: "tip", hidden: true, "aria-hidden": "true" });
     const cursor = s("line", { class: "cursor", y1: TOP, y2: H - BOTTOM, visibility: "hidden" }), dots = s("g", {});
     const svg = s("svg", { viewBox: `0 0 ${W} ${H}`, width: W, height: H, role: "img", "aria-label": describe(series, options) },

@@ -5,7 +5,7 @@ import { Gone } from "../api.js";
 
 const tones = { Pending: "warn", Running: "busy", Suspended: "warn", Completed: "good", Failed: "bad", Canceled: "", Paused: "warn",
   Up: "good", Draining: "warn", Down: "bad", Interrupted: "warn", Retrying: "warn", Reused: "good",
-  Fresh: "good", Stale: "warn", Missing: "bad" };
+  Fresh: "good", Stale: "warn", Degraded: "bad", Missing: "bad" };
 
 export const hasEnded = status => status === "Completed" || status === "Failed" || status === "Canceled";
 

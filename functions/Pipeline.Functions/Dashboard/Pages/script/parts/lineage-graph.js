@@ -6,7 +6,7 @@ import { Graph, layout } from "../vendor/dagre.js";
 
 const WIDTH = 188, HEIGHT = 50, MARGIN = 16, TAIL = 5;
 const MIN_ZOOM = 0.05, READABLE_ZOOM = 0.7, MAX_ZOOM = 2, ZOOM_STEP = 1.3;
-const tones = { Fresh: "good", Running: "busy", Stale: "warn", Paused: "warn", Failed: "bad", Missing: "bad" };
+const tones = { Fresh: "good", Running: "busy", Stale: "warn", Degraded: "bad", Paused: "warn", Failed: "bad", Missing: "bad" };
 
 const arrange = nodes => {
   const graph = new Graph().setGraph({ rankdir: "LR", nodesep: 14, edgesep: 10, ranksep: 64, marginx: MARGIN, marginy: MARGIN });

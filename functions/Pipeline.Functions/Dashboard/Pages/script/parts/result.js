@@ -3,6 +3,7 @@
 import { h, morph } from "../dom.js";
 import { call, save } from "../api.js";
 import { count } from "../format.js";
+import { chartImage } from "./chart-image.js";
 import { defaultSettings, fromStored, toStored } from "./chart-settings.js";
 import { act, tabs } from "./common.js";
 import { chartControls, resultChart } from "./result-chart.js";
@@ -29,7 +30,7 @@ export const ofJob = (address, result, signal) => {
 
 /**
  * A card's inside, with its own state: table or chart. `source` may give further rows (`more`), files of all rows (`file`), the stored
- * `chart` to begin with, and `onchart`, which gets the chart to store, or null for the table.
+ * `chart` to begin with, `onchart`, which gets the chart to store, or null for the table, and `link`, which gives a chart's address.
  */
 export const resultBody = (label, name, result, source = {}) => {
   const { columns, rows } = result, root = h("div", { keep: true, key: Symbol(label) });
@@ -64,9 +65,13 @@ export const resultBody = (label, name, result, source = {}) => {
       if (file) save(`${name}.${format}`, file);
     }) }, text)));
 
+  const saveImage = async () => save(`${name}.png`, await chartImage(root.querySelector(".plot"), result.warnings ?? []));
   const chart = () => h("div", { class: "body stack", key: "chart" },
     h("div", { class: "actions spaced" }, chartControls(columns, settings, changed => { settings = changed; update(); })),
-    h("div", { class: "stack", key: JSON.stringify([settings, rows.length]) }, resultChart(result, settings)));
+    h("div", { class: "stack plot", key: JSON.stringify([settings, rows.length]) }, resultChart(result, settings)),
+    h("div", { class: "actions", key: "share" },
+      h("button", { type: "button", onclick: act(saveImage) }, "Download image"),
+      source.link && h("a", { class: "button", href: source.link(toStored(settings, columns)) }, "Link to this chart")));
 
   const draw = () => {
     const listed = source.more ? MOST : rows.length;

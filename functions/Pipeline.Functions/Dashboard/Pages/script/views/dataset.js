@@ -6,6 +6,7 @@ import { ago, bytes, compact, count, moment, plural } from "../format.js";
 import { aliasesOf, identifier, nodeLink } from "../parts/catalog.js";
 import { act, card, confirm, empty, facts, fault, head, pill, toast } from "../parts/common.js";
 import { completion, slug } from "../parts/job-form.js";
+import { loadOptionsCard } from "../parts/load-options.js";
 import { scheduleCard } from "../parts/schedules.js";
 import { highlight } from "../parts/sql.js";
 import { columnsCard } from "../parts/table-columns.js";
@@ -30,6 +31,7 @@ const overview = ({ dataset, entry, node, columns }) => h("section", { class: "c
 
 const stateNote = node => h("div", { class: node.state === "Failed" ? "fault" : "fault warn", role: "status" },
   h("p", {}, h("strong", {}, `${node.state}: `), node.detail),
+  node.state !== "Stale" && node.warnings?.filter(warning => warning !== node.detail).map(warning => h("p", {}, warning)),
   node.freshness?.alarm && node.freshness.alarm !== node.detail && h("p", {}, node.freshness.alarm));
 
 const definitionCard = ({ definition, entry }) => card("SQL", null,
@@ -38,7 +40,7 @@ const definitionCard = ({ definition, entry }) => card("SQL", null,
 
 const checksCard = ({ dataset, entry }) => {
   const rules = [...dataset?.constraints ?? [], ...entry?.refreshChecks ?? []];
-  return rules.length > 0 && card("Checks", "a write that breaks one is rejected",
+  return rules.length > 0 && card("Checks", "without ON VIOLATION, a write that breaks one is rejected",
     h("ul", { class: "body plan", "aria-label": "Checks" }, rules.map(rule => h("li", { class: "mono" }, rule))));
 };
 
@@ -55,7 +57,7 @@ const lineageCard = ({ node, lineage }) => card("Lineage", h("a", { href: `#/lin
 export default (root, context, { id }) => {
   const data = new TableData(id, context.signal, () => draw());
   const place = dropPlace({ dataset: id, draw: () => draw(), done: () => load(), signal: context.signal });
-  let filesBy = "Partitions", isRefreshing = false, refreshError = null;
+  let filesBy = "Partitions", isRefreshing = false, refreshError = null, editsOptions = false;
   context.title(id);
 
   const run = async (name, query) => {
@@ -76,6 +78,16 @@ export default (root, context, { id }) => {
     isRefreshing = false;
     await load();
   };
+
+  const optionsEditor = () => ({
+    isOpen: editsOptions,
+    open: () => { editsOptions = true; draw(); },
+    save: async statements => {
+      for (const statement of statements) await run("options", statement);
+      editsOptions = false;
+      await load();
+    },
+  });
 
   const remove = async () => {
     const noun = data.dataset ? "dataset" : data.kind;
@@ -135,6 +147,7 @@ export default (root, context, { id }) => {
     sample: sampleCard(),
     history: data.history?.length > 0 && historyCard(data.history),
     files: data.files?.length > 0 && filesCard(data.files, filesBy, by => { filesBy = by; draw(); }),
+    options: dataset && data.kind !== "materialized view" && loadOptionsCard(dataset, data.maySubmit ? optionsEditor() : null),
     upload: data.kind === "table" && data.maySubmit
       && card("Add files", "replaces any file with the same path", h("div", { class: "body" }, place())),
   });

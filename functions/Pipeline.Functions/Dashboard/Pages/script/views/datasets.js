@@ -11,12 +11,15 @@ const COLUMNS = [{ text: "Name" }, { text: "Kind" }, { text: "State" }, { text: 
   { text: "Updated" }];
 const withoutFiles = ["view", "source", "sink"];
 
+// The list is read more often than the lineage.
+const stateOf = ({ state, health }) => state === "Failed" || state === "Running" ? state : health ?? state;
+
 const row = one => h("tr", { key: one.name },
   h("td", { class: "name rest" }, h("a", { href: `#/datasets/${path(one.name)}` }, h("b", {}, one.name)), message(one.comment),
     one.partitionColumns?.length > 0 && message(`partitioned by ${one.partitionColumns.join(", ")}`), message(one.fault),
     one.unloadedCount && message(`${plural(one.unloadedCount, "copied file")} not loaded`)),
   h("td", { class: "keep" }, one.isCopy ? "copy of a file" : one.kind?.replace("dataset", "table")),
-  h("td", {}, one.state && pill(one.state)),
+  h("td", {}, stateOf(one) && pill(stateOf(one))),
   h("td", { class: "num keep" }, one.rows !== undefined && count(one.rows)),
   h("td", { class: "num keep" }, one.bytes !== undefined && bytes(one.bytes)),
   h("td", { class: "keep", title: moment(one.updatedAt) }, one.updatedAt && ago(one.updatedAt)));

@@ -6,6 +6,7 @@ import { ago, compact, duration, plural } from "../format.js";
 import { bar, empty, fault, hasEnded, head, pill } from "../parts/common.js";
 import { JobsList } from "../parts/jobs-list.js";
 import { schedules } from "../parts/schedules.js";
+import { loadSubscriptions, subscriptionsCard } from "../parts/subscriptions.js";
 
 const BEYOND = 8;
 const kinds = ["batch", "training", "scoring", "evaluation", "simulation", "grid", "command", "workflow"];
@@ -40,7 +41,7 @@ const row = (job, index, height) => h("div", { class: "list-row", role: "row", k
 export default (root, context, { query }) => {
   const filter = { kind: query.get("kind") ?? "", status: query.get("status") ?? "", text: query.get("q") ?? "" };
   let jobs = new JobsList(filter.kind, filter.status, context.signal);
-  let failure = null, loaded = false, frame = 0, scheduled = [];
+  let failure = null, loaded = false, frame = 0, scheduled = [], subscribed = [];
 
   const rows = h("div", { class: "rows", role: "presentation" });
   const space = h("div", { "aria-hidden": "true" });
@@ -106,6 +107,7 @@ export default (root, context, { query }) => {
         select("kind", "Kind", kinds), select("status", "Status", statuses)),
       failure && fault(failure),
       schedules(scheduled, look),
+      subscriptionsCard(subscribed),
       h("div", { class: "card", key: "list", hidden: loaded && items.length === 0 }, holder.isConnected ? h("div", { keep: true }) : holder),
       loaded && items.length === 0 && !failure ? h("div", { class: "card", key: "empty" }, narrowed
         ? empty("jobs", "No matching jobs", "Change the filters to see others.")
@@ -117,6 +119,8 @@ export default (root, context, { query }) => {
   const look = context.every(10000, async () => {
     if (!loaded) return;
     ({ schedules: scheduled } = await call("api/schedules", { signal: context.signal }));
+    draw();
+    subscribed = await loadSubscriptions(subscribed, context.signal);
     draw();
   });
   const refresh = context.every(2000, async () => {

@@ -62,9 +62,10 @@ export default (root, context, { id: focus }) => {
     const nodes = focus ? relatedTo(focus, all) : all.filter(node => showsCopies || !copies.has(node.id));
     const found = nodes.filter(node => `${node.name} ${node.state}`.toLowerCase().includes(search.toLowerCase()));
     const inState = state => nodes.filter(node => node.state === state).length;
+    const degraded = inState("Degraded") > 0 ? `${inState("Degraded")} degraded, ` : "";
     const names = new Map(all.map(node => [node.id, node.name])), edges = edgesOf(nodes);
     morph(root, [
-      head("Lineage", `${plural(nodes.length, "item")}, ${inState("Stale")} stale, ${inState("Failed")} failed`),
+      head("Lineage", `${plural(nodes.length, "item")}, ${inState("Stale")} stale, ${degraded}${inState("Failed")} failed`),
       failure && fault(failure),
       h("div", { class: "stack", key: "lineage" },
         h("div", { class: "bar", role: "search" }, searchField("Name or state", search, text => { search = text; draw(); }),

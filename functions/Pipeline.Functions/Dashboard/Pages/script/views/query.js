@@ -4,6 +4,7 @@ import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { duration, plural } from "../format.js";
 import { pickableDatasets } from "../parts/catalog.js";
+import { fromLink, toLink } from "../parts/chart-settings.js";
 import { act, ask, bar, card, hasEnded, head, pill, tabs, toast } from "../parts/common.js";
 import { chartDraft, queryDraft } from "../parts/draft.js";
 import { queries } from "../parts/queries.js";
@@ -14,7 +15,7 @@ import { sqlEditor } from "../parts/sql-editor.js";
 import { share, standing, tone } from "./jobs.js";
 
 // What the last query gave: it outlasts a look at another view.
-const known = { name: "", rows: null, note: "", plan: null, job: null, failure: null };
+const known = { name: "", sql: "", rows: null, note: "", plan: null, job: null, failure: null };
 
 // The result of SHOW CREATE TABLE, of which a cell would show one line.
 const definition = ({ columns, rows }) => columns.length === 1 && columns[0].name === "create_statement" && rows.length === 1
@@ -23,7 +24,11 @@ const definition = ({ columns, rows }) => columns.length === 1 && columns[0].nam
 const currentChart = () => JSON.parse(chartDraft.get());
 
 // A chart's `rerun` is SQL that is run again without asking: that of a result which needed no job, so it is small and writes nothing.
-const keepsChart = rerun => ({ chart: currentChart(), onchart: chart => chartDraft.set(JSON.stringify(chart && { ...chart, rerun })) });
+const keepsChart = rerun => ({
+  chart: currentChart(),
+  onchart: chart => chartDraft.set(JSON.stringify(chart && { ...chart, rerun })),
+  link: chart => toLink(known.sql, chart),
+});
 
 export default (root, context, { query }) => {
   let datasets = null, side = "tables", running = null;
@@ -61,7 +66,8 @@ export default (root, context, { query }) => {
     running?.abort();
     const mine = running = new AbortController(), start = performance.now();
     // Who asks for the plan still wants the rows.
-    Object.assign(known, { plan: null, failure: null, ...isPlan ? {} : { rows: null, job: null } });
+    Object.assign(known, { plan: null, failure: null, ...isPlan ? {} : { sql: text, rows: null, job: null } });
+    if (query.has("sql") && query.get("sql") !== text) history.replaceState(null, "", "#/query");
     queries.ran(text);
     recorded.hide();
     draw();
@@ -137,7 +143,7 @@ export default (root, context, { query }) => {
         known.failure && h("div", { class: "fault", role: "alert" }, h("strong", {}, known.failure.message)),
         known.plan && h("div", { key: "plan" }, card("Plan", null, h("ul", { class: "body plan" }, known.plan.map(line => h("li", {}, line))))),
         known.job && h("div", { key: "job" }, job()),
-        known.rows && known.warnings?.map(warning => h("p", { class: "hint", role: "status" }, warning)),
+        known.rows && known.warnings?.map(warning => h("p", { class: "fault warn", role: "status" }, warning)),
         known.rows && h("div", { key: "rows" }, card("Result", known.note, stay(known.rows)))),
       h("div", { class: "third aside", key: "side" }, h("section", { class: "card", "aria-label": "Tables and queries" },
         h("header", {}, tabs("Show", [["tables", "Tables"], ["saved", "Saved"], ["recent", "Recent"]], side, value => { side = value; draw(); })),
@@ -153,6 +159,7 @@ export default (root, context, { query }) => {
     known.job = now;
     known.warnings = now.output?.warnings;
     if (result) {
+      result.warnings ??= known.warnings;
       known.note = plural(result.rowCount, "row");
       known.rows = resultBody("Rows", known.name || "query", result, { ...ofJob(address, result), ...keepsChart(null) });
     }
@@ -168,6 +175,11 @@ export default (root, context, { query }) => {
     history.replaceState(null, "", "#/query");
     open(`select *\nfrom ${quoted(table)}\nlimit 1000`);
     run();
+  } else if (query.has("sql") && query.get("sql") !== known.sql) {
+    // Anybody may have written a link, and its SQL would run with the reader's rights.
+    Object.assign(known, { sql: "", rows: null, job: null, plan: null, failure: null });
+    open(query.get("sql"), "", fromLink(query));
+    toast("Check the SQL of this link, then run it.");
   } else if (currentChart()?.rerun === editor.value) run();
   draw();
 };
