@@ -216,6 +216,8 @@
     items:
     - name: Monitor the app
       href: operate/monitoring.md
+    - name: Table health
+      href: operate/table-health.md
     - name: Query history
       href: operate/query-history.md
     - name: Share capacity between jobs
@@ -280,6 +282,8 @@
       href: reference/datasets.md
     - name: File formats
       href: reference/file-formats.md
+    - name: Load options
+      href: reference/load-options.md
     - name: Connections
       href: reference/connections.md
   - name: Specs
