@@ -103,6 +103,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal bool HasNothingNew { get; init; }
 
+    /// <inheritdoc cref="FileLoad.Records"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal RecordChanges? Records { get; init; }
+
     /// <summary>The <see cref="IncrementalRead.KeyOf">keys</see> of the output's partitions that it may replace; null for any.</summary>
     [JsonInclude]
     internal IReadOnlyList<string>? ReplaceablePartitions { get; init; }

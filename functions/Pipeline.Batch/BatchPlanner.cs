@@ -136,6 +136,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
                 .. reads.SelectMany(read => read.Claims.Prepend(read.Position)),
                 .. tables.SelectMany(table => table.Load?.Positions ?? []),
             ],
+            Records = tables.FirstOrDefault(table => table.Load is not null)?.Load!.Records,
             ReplaceablePartitions = IncrementalTables.ReplaceablePartitions(plan.Output, tables),
         };
 

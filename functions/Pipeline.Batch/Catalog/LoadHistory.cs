@@ -28,6 +28,7 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
     private static object?[] RowOf(FileRecord file, List<string> defects)
     {
         var notes = string.Join(' ', defects.Append(file.Notes).OfType<string>());
+        if (file.IsSkipped()) return [file.ShownName(), null, null, file.At, "not loaded", notes];
         return [file.ShownName(), file.Hash, file.Rows, file.At, defects.Count > 0 ? "flagged" : "loaded", notes.Length > 0 ? notes : null];
     }
 

@@ -14,6 +14,9 @@ internal sealed record FileLoad(IReadOnlyList<ReadPosition> Positions, IReadOnly
 
     /// <summary>Whether the table gains the columns that only files have.</summary>
     public bool AddsColumns { get; init; }
+
+    /// <summary>Null if the table keeps no records of such files.</summary>
+    public RecordChanges? Records { get; init; }
 }
 
 /// <summary>
@@ -40,45 +43,60 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var options = LoadOptions.Of(log);
         var addsColumns = load.MergesSchema || options.NewColumns == LoadPolicy.Allow;
         listing = listing.With(options);
-        var pending = listing.Files.Select(file => new SourceFile(file, PositionOf(file, log)))
-            .Where(file => file.Position.From != file.Position.To).ToList();
-
-        var notices = new List<string>();
-        if (listing.Files.Count == 0) notices.Add($"'{source.Name}' has no files. If it should, check the path, which is case-sensitive.");
-        if (pending.FindAll(file => !file.IsNew) is { Count: > 0 } changed) notices.Add(DecideOn(changed));
-        var loaded = pending.FindAll(file => file.IsNew || load.OnChange == ChangedFiles.Append).ConvertAll(file => file.Object);
-        if (!IsForJob && (load.SkipsBadFiles || addsColumns)) loaded.Clear();
         var into = new LoadTarget(table.Columns, await TypesOfAsync(table, ct), addsColumns)
         {
             NeedsAllColumns = options.MissingColumns == LoadPolicy.Reject,
         };
         var schema = new LoadSchema(datasets, source.Name, listing, into);
-        if (load.SkipsBadFiles)
-        {
-            var validator = new FileValidator(datasets, schema, into, log);
-            var bad = await validator.FindBadAsync(loaded, ct);
-            // Without a position, the next run tries them again.
-            pending.RemoveAll(file => bad.ContainsKey(file.Object));
-            loaded.RemoveAll(bad.ContainsKey);
-            notices.AddRange(validator.Describe(bad));
-        }
+        var keepsRecords = options.Values.Count > 0 && (await tables.Pseudonyms.FindAsync(target, ct)).Columns.Count == 0;
+        var deliveries = keepsRecords ? new ExternalDeliveries(datasets, log!, listing, schema) : null;
+        var pending = listing.Files.Select(file => new SourceFile(file, PositionOf(file, log)))
+            .Where(file => file.Position.From != file.Position.To).ToList();
+
+        var notices = new List<string>();
+        if (listing.Files.Count == 0) notices.Add($"'{source.Name}' has no files. If it should, check the path, which is case-sensitive.");
+        var changed = await FindChangedAsync(pending, deliveries, ct);
+        if (changed.Count > 0) notices.Add(DecideOn(changed));
+        var repeated = load.OnChange == ChangedFiles.Append ? changed.ToHashSet() : [];
+        var loaded = pending.FindAll(file => file.IsNew || repeated.Contains(file)).ConvertAll(file => file.Object);
+        if (!IsForJob && (load.SkipsBadFiles || addsColumns || keepsRecords)) loaded.Clear();
+        var validator = new FileValidator(datasets, schema, into, log);
+        var bad = load.SkipsBadFiles ? await validator.FindBadAsync(loaded, ct) : [];
+        if (deliveries is not null) await deliveries.AdmitAsync(loaded, bad, load.SkipsBadFiles, ct);
+        // Without a position, the next run tries them again.
+        pending.RemoveAll(file => bad.ContainsKey(file.Object));
+        loaded.RemoveAll(file => bad.ContainsKey(file) || deliveries?.Moved.Contains(file) == true);
+        notices.AddRange(validator.Describe(bad));
 
         var rows = await schema.DescribeAsync(loaded, ct);
         var planned = new FileLoad(pending.ConvertAll(file => file.Position), [.. schema.NoticesOf(rows), .. notices])
         {
             Defaults = await schema.DefaultsAsync(ct) is { Count: > 0 } defaults ? defaults : null,
             AddsColumns = addsColumns,
+            Records = deliveries?.Changes,
         };
         return new OpenTable(datasets, rows, name) { Load = planned };
     }
 
-    // A file is the same through any folder or glob of its connection. The log has only hashes, as a path may name a person.
+    // A file is the same through any folder or glob of its connection. A position has only hashes, as a path may name a person.
     private static ReadPosition PositionOf(ObjectInfo file, DeltaSnapshot? log)
     {
         var (connection, path) = ConnectedStore.FileOf(file.Path);
         var id = ReadPosition.FilePrefix + Fingerprint.Of(connection.ToLowerInvariant(), path);
         var version = PositionOwner.Hash($"{file.ETag.Trim('"')} {SqlText.Number(file.Length)}");
         return new ReadPosition(id, ReadPosition.Stored(log, id), version);
+    }
+
+    // With records, the content decides, which only the job reads.
+    private async Task<List<SourceFile>> FindChangedAsync(List<SourceFile> pending, ExternalDeliveries? deliveries, CancellationToken ct)
+    {
+        var changed = new List<SourceFile>();
+        foreach (var file in pending.Where(file => !file.IsNew))
+        {
+            if (deliveries is null || (IsForJob && !await deliveries.IsUnchangedAsync(file.Object, ct))) changed.Add(file);
+        }
+
+        return changed;
     }
 
     private async Task<DatasetSnapshot> FindTargetAsync(string source, CancellationToken ct)

@@ -17,6 +17,9 @@ internal sealed class FileValidator(DatasetCatalog datasets, LoadSchema schema, 
     private readonly HashSet<string> _pseudonymised =
         target.Known.Names.Where(column => target.Known.TypeOf(column) is null).ToHashSet(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Whether an error is the fault of a file, and not of the storage.</summary>
+    public static bool IsOfFile(StorageException e) => e is { MayHeal: false, IsUnavailable: false } and not DataPolicyException;
+
     /// <summary>The bad ones of some files, each with its reason.</summary>
     /// <exception cref="StorageException">The storage has failed, which is not the fault of a file.</exception>
     public async Task<Dictionary<ObjectInfo, string>> FindBadAsync(IReadOnlyList<ObjectInfo> files, CancellationToken ct)
@@ -60,7 +63,7 @@ internal sealed class FileValidator(DatasetCatalog datasets, LoadSchema schema, 
         {
             return RowFileOptions.Respell(cause.Message);
         }
-        catch (StorageException e) when (e is { MayHeal: false, IsUnavailable: false } and not DataPolicyException)
+        catch (StorageException e) when (IsOfFile(e))
         {
             return e.Message;
         }

@@ -40,8 +40,12 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
         if (!write.Plan.HasNothingNew)
             DatasetPseudonyms.CheckOutput(await relations.FindPseudonymsAsync(Output.Dataset, ct), Output.Dataset, write.Plan.Written());
         var change = await PlanChangeAsync(publisher, write, table, ct);
-        if (table is null || change is not { Removed.Count: > 0 }) return change;
-        var records = await FileRecords.AfterReplaceAsync(publisher.Store, table, change, ct);
+        if (table is null) return change;
+        List<DeltaTransaction> records = [];
+        if (write.Plan.Records is { } files) records = FileRecords.ReplaceAll(table, FileRecords.After(table, files.Removed, files.Stored));
+        else if (change is { Removed.Count: > 0 }) records = await FileRecords.AfterReplaceAsync(publisher.Store, table, change, ct);
+        if (records.Count == 0) return change;
+        change ??= new TableChange(Operation);
         return change with { Transactions = [.. change.Transactions, .. records] };
     }
 

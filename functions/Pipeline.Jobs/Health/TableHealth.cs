@@ -100,7 +100,8 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         {
             var (file, defect) = same.Last();
             var others = same.Count() > 1 ? $" information_schema.files lists {same.Count() - 1} more." : "";
-            yield return new(name, HealthCause.DefectiveFiles, $"'{name}' has loaded '{file.ShownName()}'. {defect.Explain(name)}{others}");
+            var (cause, verb) = file.IsSkipped() ? (HealthCause.UnloadedFiles, "lacks") : (HealthCause.DefectiveFiles, "has loaded");
+            yield return new(name, cause, $"'{name}' {verb} '{file.ShownName()}'. {defect.Explain(name)}{others}");
         }
 
         foreach (var (check, action, count) in CheckResult.Of(table.Metadata).Where(result => result.Violations > 0))

@@ -10,6 +10,9 @@ internal enum FileDefectKind
     Duplicate,
     TruncatedRow,
     Subtotals,
+
+    /// <summary>COPY INTO has left it out. The reason may quote values, so the log does not have it.</summary>
+    Skipped,
 }
 
 /// <summary>A reason to doubt the rows of a loaded file.</summary>
@@ -42,12 +45,13 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
         FileDefectKind.Duplicate => $"It has the same content as '{Subject}'. Remove it with 'pipeline datasets delete {dataset} --file', "
             + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.TruncatedRow => $"{TruncatedRow} Deliver the whole file.",
+        FileDefectKind.Skipped => "COPY INTO has skipped it, and its job says why. Correct or remove it, and load again.",
         _ => $"{Subtotals} Deliver it without them.",
     };
 }
 
 /// <summary>What a table's log says of a file that was loaded.</summary>
-/// <param name="Name">Its path in the table's folder, as <see cref="UploadOrigin"/> has it.</param>
+/// <param name="Name">Its path in the table's folder, as <see cref="UploadOrigin"/> has it, or behind its connection.</param>
 /// <param name="Rows">The rows that it had.</param>
 /// <param name="At">When it was loaded.</param>
 internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
@@ -63,6 +67,9 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     /// <summary>Whether a query has rewritten the table since, so that its rows can no longer be told from others.</summary>
     public bool IsUntracked { get; init; }
+
+    /// <summary>Whether the table lacks its rows.</summary>
+    public bool IsSkipped() => Defects is [{ Kind: FileDefectKind.Skipped }];
 
     /// <summary>Its path as it was delivered.</summary>
     public string ShownName() => RowOrigins.AsUploaded(Name);

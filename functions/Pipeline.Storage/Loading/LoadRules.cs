@@ -70,7 +70,9 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         return TableFile.IsJson(name) || AvroTable.Is(name);
     }
 
-    private FileRecord Describe(FileRecord record, DatasetFile file, DatasetFile first)
+    /// <summary>Completes the record of one file of a commit.</summary>
+    /// <exception cref="IncompatibleColumnsException">It is rejected.</exception>
+    public FileRecord Describe(FileRecord record, DatasetFile file, DatasetFile first)
     {
         var copy = Copies.GetValueOrDefault(record.Name);
         var warnings = copy?.Warnings ?? [];

@@ -43,6 +43,37 @@ public sealed class LoadOptionTests(SharedCluster shared) : IClassFixture<Shared
         Assert.Contains("date_order = 'mdy'", await _session.RunAsync("show create table routes"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task CopyInto_KnowsFilesByTheirContent_AndListsThoseThatItSkips()
+    {
+        const string Load = "copy into pulled from 'lake:shops' on_error = skip_file";
+        var folder = Folder("pulled");
+        Directory.CreateDirectory(PathOf("old"));
+        await File.WriteAllTextAsync(PathOf("a.csv"), "shop,n\n1,1\n");
+        await File.WriteAllTextAsync(PathOf("b.csv"), "shop,n\n2,20\n");
+        await _session.RunAsync("create table pulled (shop int, n int) with (missing_columns = 'reject')", Load);
+
+        File.Copy(PathOf("a.csv"), PathOf("a2.csv"));
+        await File.WriteAllTextAsync(PathOf("c.csv"), "shop,n\n3,300\n3");
+        await _session.RunAsync(Load);
+        Assert.Equal(
+            "lake:shops/a.csv:loaded lake:shops/a2.csv:not loaded lake:shops/b.csv:loaded lake:shops/c.csv:not loaded",
+            await folder.StatesAsync());
+        Assert.Equal("Degraded", (await folder.DescribeAsync()).Health);
+
+        File.Delete(PathOf("a2.csv"));
+        File.Move(PathOf("a.csv"), PathOf("old/a.csv"));
+        File.SetLastWriteTimeUtc(PathOf("b.csv"), DateTime.UtcNow.AddDays(-1));
+        await File.WriteAllTextAsync(PathOf("c.csv"), "shop,n\n3,300\n3,4000\n");
+        Assert.Equal("4321", await _session.RunAsync(Load, Load, "select sum(n) from pulled"));
+        Assert.Null((await folder.DescribeAsync()).Health);
+
+        await File.WriteAllTextAsync(PathOf("b.csv"), "shop,n\n2,50000\n");
+        Assert.Contains("have changed", $"{await _session.TryAsync(Load)}", StringComparison.Ordinal);
+
+        string PathOf(string file) => Path.Combine(shared.Cluster.Lake, "shops", file);
+    }
+
     [Theory]
     [InlineData("colour = 'red'", "The options are")]
     [InlineData("date_order = 'soon'", "Use 'dmy' or 'mdy'")]

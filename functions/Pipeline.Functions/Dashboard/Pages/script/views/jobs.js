@@ -22,6 +22,7 @@ export const standing = job => {
   if (job.kind === "training" && job.output?.statistics?.version) return `version ${job.output.statistics.version}`;
   if (job.kind === "workflow" && job.output) return plural(job.output.rows, "step");
   if (job.output?.summary) return job.output.summary;
+  if (job.status === "Completed" && job.output?.warnings?.length > 0) return `${plural(job.output.rows, "row")}, with warnings`;
   if (job.status === "Completed") return job.output ? `${compact(job.output.rows)} ${job.output.rows === 1 ? "row" : "rows"}` : "done";
   if (!job.progress) return job.status === "Pending" ? "waiting to start" : "";
   const tasks = job.progress.tasksTotal > 0 ? ` · ${compact(job.progress.tasksDone)}/${compact(job.progress.tasksTotal)}` : "";
