@@ -98,6 +98,8 @@ internal sealed class CatalogCommands(
         var statement = command.Statement;
         switch (command)
         {
+            case { Statement.Drops: true, View: { } planned } when await IsReplacedAsync(statement.Target, planned, ct):
+                return nothing;
             case { Statement.Drops: true }:
                 await DropAsync(new DroppedRelation(statement.Target, command.TableId), statement.Purges, CommitTracker.MarkCommitted, ct);
                 return nothing;
@@ -128,6 +130,10 @@ internal sealed class CatalogCommands(
         var table = await tables.CommitAsync(command.Statement.Target, latest => latest is null ? first : null, ct);
         return command with { TableId = table!.Metadata.Id, Version = table.Version };
     }
+
+    // A view has no id, so its query tells it from the next of its name, which a late attempt must leave alone.
+    private async Task<bool> IsReplacedAsync(string name, ViewDefinition planned, CancellationToken ct) => !TransactionScope.IsStaging
+        && await datasets.Relations.FindOrUnreadableAsync(name, ct) is StoredDefinition stored && stored.View.Query != planned.Query;
 
     private async Task DropAsync(DroppedRelation relation, bool purges, Action? onHidden, CancellationToken ct)
     {

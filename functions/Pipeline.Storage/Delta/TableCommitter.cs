@@ -207,6 +207,8 @@ public sealed class TableCommitter(
             }
 
             if (table is null && !(await catalog.Relations.ProbeAsync(dataset, ct)).HasObjects) return false;
+            // An earlier attempt may have hidden it, so the statement must not fail while it waits.
+            if (table?.IsDeleted == true && NameReservations.HolderOf(table) is null) onHidden?.Invoke();
             if (table?.IsDeleted == true) await _deletion.EnsureIsOverAsync(table, ct);
             if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
             // Somebody may just have written to it.

@@ -90,8 +90,11 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         await EnsureIsOverAsync(marked, ct);
         var holder = NameReservations.HolderOf(marked) is { } id ? await _log.Transactions.FindAsync(id, ct) : null;
         var scope = holder?.Find(marked.Dataset) is { HasCopiedSettings: true } ? DeletionScope.Copy : ScopeOf(marked);
-        if (await MarkAsync(marked.Dataset, marked, scope, ct) is { } mine) await RemoveAsync(mine, ct);
+        if (await MarkAsync(marked.Dataset, marked, scope, ct) is { } mine) await RemoveAsync(mine, ct, marked.CommittedAt);
     }
+
+    /// <summary>Whether a mark is that of a deletion whose writer has died.</summary>
+    public bool IsAbandoned(DeltaSnapshot marked) => NameReservations.HolderOf(marked) is null && IsSilent(marked);
 
     /// <summary>Says that a dataset is being deleted: from now on nobody sees it.</summary>
     /// <returns>The mark; null where another writer was quicker.</returns>
@@ -101,9 +104,10 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     /// <summary>Removes what a dataset has. What others have just written for the dataset that comes next stays.</summary>
     /// <param name="marked">The mark, made by the caller.</param>
     /// <param name="ct">Cancels the work; the next writer does the rest.</param>
-    public async Task RemoveAsync(DeltaSnapshot marked, CancellationToken ct)
+    /// <param name="abandonedAt">For a takeover, the last sign of its former writer. Blobs that were copied after it stay too.</param>
+    public async Task RemoveAsync(DeltaSnapshot marked, CancellationToken ct, DateTimeOffset? abandonedAt = null)
     {
-        if (await RemoveFilesAsync(marked, ct) is not { } held) return;
+        if (await RemoveFilesAsync(marked, abandonedAt, ct) is not { } held) return;
         // The name's policy may be gone, and a write in the statement's flow would give it one again.
         DataFlow.Leave();
         await (RemovesLogOf(held) ? RemoveLogAsync(held, ct) : EmptyLogAsync(held, ct));
@@ -150,7 +154,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         Enum.TryParse<DeletionScope>(marked.Metadata.Configuration[TableRules.Deleted], out var scope) ? scope : DeletionScope.Folder;
 
     // This and the following return the latest mark, or null if another writer has taken over.
-    private async Task<DeltaSnapshot?> RemoveFilesAsync(DeltaSnapshot marked, CancellationToken ct)
+    private async Task<DeltaSnapshot?> RemoveFilesAsync(DeltaSnapshot marked, DateTimeOffset? abandonedAt, CancellationToken ct)
     {
         var (dataset, scope) = (marked.Dataset, ScopeOf(marked));
         if (scope == DeletionScope.Entries) return marked;
@@ -163,7 +167,9 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         var all = (await listed).FindAll(file => !DeltaPath.IsInLogFolder(file.Path));
         var orphans = all.Where(listing.Upkeep.IsAbandoned).Select(file => file.Path).ToList();
         var fresh = all.Select(file => file.Path).Where(DatasetFolders.IsTableFile).Except(known).Except(orphans);
-        var gone = all.Select(file => file.Path).Except(WithOrigins(fresh));
+        var copied = all.Where(file => file.LastModified > abandonedAt).Select(file => file.Path)
+            .Where(path => !DatasetFolders.IsHiddenFile(path) && !DatasetFolders.IsTableFile(path) && !known.Contains(path));
+        var gone = all.Select(file => file.Path).Except(WithOrigins(fresh)).Except(copied);
         if (scope == DeletionScope.Renamed)
             gone = gone.Where(path => known.Contains(path) || DatasetFolders.IsHiddenFile(path) || DatasetFolders.IsTableFile(path));
         if (scope == DeletionScope.Table) gone = gone.Except([ViewFiles.PathOf(dataset)]);

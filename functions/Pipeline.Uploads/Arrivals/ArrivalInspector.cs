@@ -34,7 +34,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
     private async Task<ArrivalFolder?> ReadAsync(string dataset, CancellationToken ct)
     {
         var stored = await UnloadedList.ReadAsync(Store, dataset, ct);
-        var table = await catalog.Log.FindLastAsync(dataset, ct);
+        var table = await catalog.RecoverAsync(dataset, ct);
         if (table is { IsDeleted: true }) return null;
         return new ArrivalFolder
         {

@@ -1,6 +1,7 @@
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
+using Pipeline.Tests.Uploads.Deliveries;
 
 namespace Pipeline.Tests.Commits;
 
@@ -101,6 +102,27 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.Empty(await StoredData.PathsAsync(_cluster.Storage.Objects, "stays/"));
         Assert.Equal("2", await _sql.RunAsync(Rename, "select count(*) from stays"));
         Assert.Contains($"stays/{DatasetRetention.FileName}", PathsOf("stays"));
+    }
+
+    [Theory]
+    [InlineData("by_job")]
+    [InlineData("by_request")]
+    public async Task Blob_CopiedAfterAKilledDeletion_BecomesTheNextTable(string table)
+    {
+        await _sql.RunAsync($"create table {table} as select 1 n");
+        using var held = _cluster.Storage.Hold(
+            request => request.Method == "PUT" && request.Path == $"{Container}/{DeltaPath.Commit(table, 1)}");
+        var deleting = table == "by_job" ? _sql.TryAsync($"drop table {table}") : _sql.SendAsync(HttpMethod.Delete, $"datasets/{table}");
+        await _cluster.RestartAsync(await held.Sent);
+        held.Release();
+        await _cluster.SkipWaitsAsync(deleting);
+        await _cluster.SettleAsync();
+
+        await new DeliveryFolder(_cluster, table).DeliverAsync("a.csv", "n,m\n2,3\n");
+
+        Assert.Equal("2:3", await _sql.RunAsync($"from {table}"));
+        var jobs = await _cluster.AnyHost().SendAsync(HttpMethod.Get, "jobs?status=Failed");
+        Assert.DoesNotContain(table, jobs.Body, StringComparison.Ordinal);
     }
 
     [Fact]
