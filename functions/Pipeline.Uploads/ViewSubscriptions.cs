@@ -52,6 +52,11 @@ public sealed class ViewSubscriptions(
             if (id == last) return;
         }
 
+        // An upload may have started a refresh, and one of the two would fail with a write conflict.
+        if ((await new SubscriptionStore(jobs, store).ViewAsync(subscription, [subscription], ct)).LastJobId is { } other
+            && await jobs.FindAsync(client, other, ct) is { Status: JobStatus.Pending or JobStatus.Running })
+            return;
+
         try
         {
             await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, ct);

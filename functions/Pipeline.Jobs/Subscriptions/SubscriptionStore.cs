@@ -46,12 +46,14 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
     public async Task ListAsFailedAsync(
         DurableTaskClient client, Subscription subscription, string id, DateTimeOffset now, CancellationToken ct)
     {
-        if (await client.GetInstanceAsync(id, ct) is not null) return;
+        // A pause has its own notification.
+        var owner = await _owners.FindAsync(subscription, ct);
+        if (owner?.PauseReason is not null || await client.GetInstanceAsync(id, ct) is not null) return;
         // Grants protect the subscription's error, but could not protect that of a job without a spec.
         var error = new JobError(
             "A subscription could not start this job.", RejectedJobOrchestrator.TaskName,
             Advice: "'pipeline subscriptions' has the reason.");
-        var rejected = new RejectedJobs(jobs, client, now) { Owner = (await _owners.FindAsync(subscription, ct))?.Owner };
+        var rejected = new RejectedJobs(jobs, client, now) { Owner = owner?.Owner };
         await rejected.AddAsync(id, SpecValue.Shorten(subscription.Name), subscription.Kind ?? "batch", error, ct);
     }
 
