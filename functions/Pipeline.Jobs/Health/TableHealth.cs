@@ -60,12 +60,12 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
     public async Task<List<HealthIssue>> FindThroughViewsAsync(string name, CancellationToken ct)
     {
         if (!IsStored(name)) return [];
-        if (await _datasets.Relations.FindOrUnreadableAsync(name, ct) is not StoredDefinition) return await FindAsync(name, ct);
+        if (await _datasets.Relations.FindOrUnreadableAsync(name, ct) is not StoredDefinition own) return await FindAsync(name, ct);
         TableLocks.RunAsApp();
         var (issues, seen, open) = (new List<HealthIssue>(), new HashSet<string> { name }, new Queue<string>([name]));
         while (open.TryDequeue(out var next))
         {
-            var relation = await _ofApp.Relations.FindOrUnreadableAsync(next, ct);
+            var relation = next == name ? own : await _ofApp.Relations.FindOrUnreadableAsync(next, ct);
             var sources = relation is StoredDefinition stored ? stored.View.Tables.Values.Where(IsStored) : [];
             foreach (var source in sources.Where(seen.Add)) open.Enqueue(source);
             if (relation is not StoredDefinition) issues.AddRange(await new TableHealth(_ofApp).FindAsync(next, ct));

@@ -17,7 +17,7 @@ internal static class ZippedTables
             try
             {
                 var (parquet, facts) = await TableFile.ConvertAsync((unpacked, name), own, scratch, ct);
-                var target = folder.File($"entry-{tables.Count}.parquet");
+                var target = folder.File($"{Guid.NewGuid():N}.parquet");
                 if (parquet == file) target = file;
                 else PortableFile.Move(parquet, target);
                 tables.Add(new Converted(name, target, await FooterReader.ReadAsync(target, name, ct), facts, own.Report));
@@ -46,7 +46,7 @@ internal static class ZippedTables
         foreach (var warning in tables.SelectMany(table => table.Report.Warnings, (table, text) => $"{table.Name}: {text}"))
             report.Add(warning);
         var schema = DatasetSchema.Join("archive", tables.ConvertAll(table => table.AsDatasetFile()), []).ToTable("t", []);
-        var target = folder.File("joined.parquet");
+        var target = folder.File($"{Guid.NewGuid():N}.parquet");
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         session.AddTable(schema, tables.ConvertAll(table => table.AsLocalFile()));
         await session.WriteTypedAsync("FROM t", [.. schema.Columns.Select(WithOriginalType)], target, ct);

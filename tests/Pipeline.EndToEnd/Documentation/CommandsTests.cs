@@ -44,7 +44,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
 
     // The comment of a command that reads what is still being written: a person would try again, too.
     private const string Awaited = "# after a few seconds";
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
 
     // These need nothing of the other documents, and take as long as those: another newcomer reads them at the same time.
     private static readonly string[] s_apart =

@@ -14,7 +14,7 @@ from pipeline_client import App, FunctionError, PipelineWarning, connect
 
 TOTALS = """
     select date '2026-10-30' + i::int as day, sum(qty) as units, sum(qty * 1.10::decimal(9,2)) as revenue
-    from (values (0, 1), (1, 0), (2, 0)) t(i, qty) group by all order by day
+    from (values (0, 1), (1, 0), (2, 0)) t(i, qty) group by all
 """
 
 
@@ -25,7 +25,7 @@ def like_duckdb(server: Server) -> App:
 
 @pytest.mark.parametrize("frame", ["pandas", "polars"])
 def test_sums_of_integers_are_integers(app: App, frame: Any) -> None:
-    units = app.sql(TOTALS, frame=frame)["units"]
+    units = app.sql(f"{TOTALS} order by day", frame=frame)["units"]
     assert str(units.dtype).lower() == "int64"
     assert units.mean() == 1 / 3
     assert list(units + 1) == [2, 1, 1]
@@ -39,7 +39,7 @@ def test_the_option_gives_the_types_of_duckdb(like_duckdb: App) -> None:
     scalars = ours.columns[ours.dtypes != "object"]
     pd.testing.assert_frame_equal(ours[scalars], theirs[scalars], check_exact=True)
 
-    totals = like_duckdb.sql(TOTALS)
+    totals = like_duckdb.sql(f"{TOTALS} order by day")
     assert len(totals[totals.day == "2026-10-31"]) == 1
     assert totals.resample("MS", on="day").revenue.sum().tolist() == [1.1, 0]
     assert (totals.revenue / totals.units.cumsum()).tolist() == [1.1, 0, 0]

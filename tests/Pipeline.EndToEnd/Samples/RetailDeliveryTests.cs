@@ -68,7 +68,7 @@ public sealed class RetailDeliveryTests : IDisposable
         var reports = Directory.CreateDirectory(_sample.Folder["reports"]).FullName;
         var app = await ArrivalApp.StartAsync(
             null, ("PipelineConnections:reports:directory", reports), ("PipelineConnections:reports:writable", "true"));
-        await app.QueryAsync(Read("tables.sql"));
+        foreach (var statement in Read("tables.sql").Split(';')[..^1]) await app.QueryAsync(statement);
         await app.SendAsync(HttpMethod.Put, "api/subscriptions/retail-refresh", Read("refresh.json"));
         await app.SendAsync(HttpMethod.Put, "api/subscriptions/retail-workbook", Read("workbook.json"));
         return app;

@@ -100,7 +100,9 @@ public sealed class TableFileTests : IDisposable
     public async Task Convert_Zip_TakesTheOneTableInIt()
     {
         Assert.Equal("a BIGINT: 1", await ReadAsync("data.zip", Zip(("folder/a.csv", "a\n1\n"), ("readme.txt", "x"), ("__MACOSX/._a.csv", "x"))));
-        Assert.Contains("several tables: a.csv, b.csv", (await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync("data.zip", Zip(("a.csv", "a\n1\n"), ("b.csv", "b\n1\n"))))).Message, StringComparison.Ordinal);
+        var mixed = await Assert.ThrowsAsync<DamagedFileException>(
+            () => ConvertAsync("data.zip", Zip(("a.csv", "a\n1\n"), ("b.csv", "b\n1\n"))));
+        Assert.Contains("a.csv and b.csv differ", mixed.Message, StringComparison.Ordinal);
         Assert.Contains("only readme.txt", (await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync("data.zip", Zip(("readme.txt", "x"))))).Message, StringComparison.Ordinal);
     }
 
