@@ -144,7 +144,9 @@ internal sealed class ArrivalApp : IAsyncDisposable
 
     private void Configure(IFunctionsWorkerApplicationBuilder worker, IConfiguration configuration)
     {
-        worker.Services.AddSingleton<IObjectStore>(Store).AddSingleton<TimeProvider>(_clock);
+        var hasConnections = configuration.GetSection("PipelineConnections").Exists();
+        worker.Services.AddSingleton<TimeProvider>(_clock).AddSingleton<IObjectStore>(
+            services => hasConnections ? new ConnectedStore(Store, services.GetRequiredService<StorageConnections>()) : Store);
         PipelineApp.Configure(worker, configuration);
         worker.Services.AddTransient(services =>
         {
