@@ -40,7 +40,9 @@ public sealed class RetailDeliveryTests : IDisposable
         Assert.Equal(["Warnings", "2024-01", "2024-02"], SheetNames());
 
         File.Copy(Path.Combine(folder, FileOf(7)), Path.Combine(folder, "copy (1).csv"));
-        Directory.Move(Path.Combine(folder, "shop-08"), Path.Combine(folder, "archive"));
+        var archive = Directory.CreateDirectory(Path.Combine(folder, "archive")).FullName;
+        foreach (var file in Directory.GetFiles(Path.Combine(folder, "shop-08"), "*.csv"))
+            File.Move(file, Path.Combine(archive, Path.GetFileName(file)));
         await app.SettleAsync();
         Assert.Equal(
             ["copy (1).csv", .. Enumerable.Range(1, 4).Select(FileOf)], (await app.UnloadedAsync("shop_sales")).Select(f => f.Path));
