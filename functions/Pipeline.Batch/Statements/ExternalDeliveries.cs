@@ -3,7 +3,11 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>The <see cref="FileRecord"/>s that a COPY INTO commits with its rows.</summary>
-internal sealed record RecordChanges(List<string> Removed, List<FileRecord> Stored);
+internal sealed record RecordChanges(List<string> Removed, List<FileRecord> Stored)
+{
+    /// <summary>Whether the tasks add those of <see cref="DefectiveFiles"/>, because no file was read before the load.</summary>
+    public bool AwaitsTasks { get; init; }
+}
 
 /// <summary>
 /// Holds the files of a COPY INTO to the same <see cref="LoadRules"/> as copied blobs, and recognises them by their content. That reads
@@ -14,21 +18,29 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     private readonly IReadOnlyDictionary<string, FileRecord> _records = FileRecords.Of(table);
     private readonly LoadOptions _options = LoadOptions.Of(table);
 
-    private readonly Dictionary<string, FileRecord> _byContent = FileRecords.Of(table).Values
-        .Where(record => record.ContentKey() is not null).DistinctBy(record => record.ContentKey()).ToDictionary(one => one.ContentKey()!);
-
     public RecordChanges Changes { get; } = new([], []);
 
     /// <summary>The files whose rows the table has under a former name.</summary>
     public HashSet<ObjectInfo> Moved { get; } = [];
 
+    /// <summary>The name in a record of the file at a mounted path.</summary>
+    public static string NameOf(string path) => NameOf(ConnectedStore.FileOf(path));
+
+    /// <summary>Records whether a file has other content than the table has loaded.</summary>
+    public void MarkChanged(ObjectInfo file, bool isChanged)
+    {
+        var record = _records.GetValueOrDefault(NameOf(file)) ?? NewRecord(file, rows: 0);
+        var wasChanged = record.Find(FileDefectKind.Changed) is not null;
+        if (wasChanged != isChanged) Changes.Stored.Add(record.With(FileDefectKind.Changed, isChanged));
+    }
+
     /// <summary>Whether a file has the content that was loaded under its name.</summary>
     public async Task<bool> IsUnchangedAsync(ObjectInfo file, CancellationToken ct)
     {
-        if (_records.GetValueOrDefault(NameOf(file))?.Hash is not { } hash || !ContentHash.IsExact(file)) return false;
+        if (_records.GetValueOrDefault(NameOf(file))?.Hash is null || !ContentHash.IsExact(file)) return false;
         try
         {
-            return (await ReadAsync(file, ct)).Delivery.Hash == hash;
+            return ContentMatcher.HasSameHash(table, (await ReadAsync(file, ct)).Delivery);
         }
         catch (StorageException e) when (FileValidator.IsOfFile(e))
         {
@@ -43,12 +55,13 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     /// <param name="ct">Cancels the reads.</param>
     public async Task AdmitAsync(List<ObjectInfo> files, Dictionary<ObjectInfo, string> bad, bool skipsBadFiles, CancellationToken ct)
     {
-        // Of equal files, a copy has the longer name.
-        foreach (var file in files.Where(file => !bad.ContainsKey(file)).OrderBy(file => file.Path.Length))
+        var read = new Dictionary<Delivery, FileRecord>();
+        foreach (var file in files.FindAll(file => !bad.ContainsKey(file)))
         {
             try
             {
-                if (await RecordAsync(file, ct) is { } same) bad[file] = $"It has the same content as '{same.ShownName()}'.";
+                var (delivery, footer) = await ReadAsync(file, ct);
+                read[delivery] = Describe(delivery, footer);
             }
             catch (IncompatibleColumnsException e) when (skipsBadFiles)
             {
@@ -56,46 +69,56 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
             }
         }
 
+        var matcher = new ContentMatcher(table, old => IsGoneAsync(old, ct));
+        var moves = await matcher.FindMovesAsync(read.Keys, ct);
+        Moved.UnionWith(moves.Values.Select(delivery => delivery.File));
+        Changes.Removed.AddRange(moves.Keys);
+        Changes.Stored.AddRange(matcher.RecordsOf(moves));
+        StoreUnlessDuplicates(read.Where(file => !Moved.Contains(file.Key.File)), bad);
         foreach (var file in bad.Keys.Where(file => _records.GetValueOrDefault(NameOf(file))?.IsSkipped() != true))
             Changes.Stored.Add(NewRecord(file, rows: 0) with { Defects = [new FileDefect(FileDefectKind.Skipped)] });
-        foreach (var record in _records.Values.Where(record => record.IsSkipped()))
-        {
-            if (await IsGoneAsync(record, ct)) Changes.Removed.Add(record.Name);
-        }
+        await ForgetGoneAsync(ct);
     }
 
-    private static string NameOf(ObjectInfo file) => NameOf(ConnectedStore.FileOf(file.Path));
+    private static string NameOf(ObjectInfo file) => NameOf(file.Path);
 
     private static string NameOf(ConnectedName name) => $"{name.Connection.ToLowerInvariant()}:{name.Table}";
 
     private FileRecord NewRecord(ObjectInfo file, long rows) => new(NameOf(file), rows, datasets.Time.GetUtcNow());
 
-    // Returns the original if the file is a duplicate. Its rows could not be removed again, so it is not loaded.
-    private async Task<FileRecord?> RecordAsync(ObjectInfo file, CancellationToken ct)
+    // Removing a listed file withdraws it.
+    private async Task ForgetGoneAsync(CancellationToken ct)
     {
-        var (delivery, footer) = await ReadAsync(file, ct);
-        var record = NewRecord(file, footer.Rows);
+        foreach (var record in _records.Values.Where(record => record.IsSkipped() || record.Find(FileDefectKind.Changed) is not null))
+        {
+            if (Changes.Removed.Contains(record.Name) || !await IsGoneAsync(record, ct)) continue;
+            if (record.IsSkipped()) Changes.Removed.Add(record.Name);
+            else Changes.Stored.Add(record.With(FileDefectKind.Changed, isPresent: false));
+        }
+    }
+
+    private FileRecord Describe(Delivery delivery, ParquetFooter footer)
+    {
+        var record = NewRecord(delivery.File, footer.Rows);
         var rules = new LoadRules(table.Dataset, table, record.At)
         {
             Copies = new Dictionary<string, Delivery> { [record.Name] = delivery },
         };
-        var rows = new DatasetFile(file, [], footer);
-        record = rules.Describe(record, rows, rows);
-        if (_options.Duplicates != LoadPolicy.Allow && record.ContentKey() is { } key)
+        var rows = new DatasetFile(delivery.File, [], footer);
+        return rules.Describe(record, rows, rows);
+    }
+
+    // The rows of a duplicate could not be removed again, so it is not loaded. Of equal files, a copy has the longer name.
+    private void StoreUnlessDuplicates(IEnumerable<KeyValuePair<Delivery, FileRecord>> files, Dictionary<ObjectInfo, string> bad)
+    {
+        var originals = FileRecords.After(table, Changes.Removed, Changes.Stored).Where(record => record.ContentKey() is not null)
+            .DistinctBy(record => record.ContentKey()).ToDictionary(record => record.ContentKey()!);
+        foreach (var (delivery, record) in files.OrderBy(file => file.Key.Name.Length))
         {
-            if (_byContent.TryGetValue(key, out var same) && same.Name != record.Name)
-            {
-                if (!await IsGoneAsync(same, ct)) return same;
-                record = same with { Name = record.Name, Notes = $"Moved from '{same.ShownName()}'." };
-                Changes.Removed.Add(same.Name);
-                Moved.Add(file);
-            }
-
-            _byContent[key] = record;
+            var key = _options.Duplicates == LoadPolicy.Allow ? null : record.ContentKey();
+            if (key is null || originals.TryAdd(key, record) || originals[key].Name == record.Name) Changes.Stored.Add(record);
+            else bad[delivery.File] = $"It has the same content as '{originals[key].ShownName()}'.";
         }
-
-        Changes.Stored.Add(record);
-        return null;
     }
 
     // The job may read only the folder that it names.
@@ -116,7 +139,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
             ? await ConvertAsync(file, RowFileVersion.Parse(planned.Object.ETag), ct)
             : (new Delivery(file, await ContentHash.OfParquetAsync(datasets, file, ct), []), planned.Footer!);
         var ofFolders = rows.Columns.IntersectBy(rows.PartitionColumns, column => column.Name);
-        return (delivery, footer with { Columns = [.. footer.Columns, .. ofFolders] });
+        return (delivery with { Name = NameOf(file) }, footer with { Columns = [.. footer.Columns, .. ofFolders] });
     }
 
     private async Task<(Delivery, ParquetFooter)> ConvertAsync(ObjectInfo file, RowFileVersion version, CancellationToken ct)

@@ -48,7 +48,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
             NeedsAllColumns = options.MissingColumns == LoadPolicy.Reject,
         };
         var schema = new LoadSchema(datasets, source.Name, listing, into);
-        var keepsRecords = options.Values.Count > 0 && (await tables.Pseudonyms.FindAsync(target, ct)).Columns.Count == 0;
+        var mayStoreNames = (await tables.Pseudonyms.FindAsync(target, ct)).Columns.Count == 0;
+        var keepsRecords = options.Values.Count > 0 && mayStoreNames;
         var deliveries = keepsRecords ? new ExternalDeliveries(datasets, log!, listing, schema) : null;
         var pending = listing.Files.Select(file => new SourceFile(file, PositionOf(file, log)))
             .Where(file => file.Position.From != file.Position.To).ToList();
@@ -56,7 +57,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var notices = new List<string>();
         if (listing.Files.Count == 0) notices.Add($"'{source.Name}' has no files. If it should, check the path, which is case-sensitive.");
         var changed = await FindChangedAsync(pending, deliveries, ct);
-        if (changed.Count > 0) notices.Add(DecideOn(changed));
+        if (changed.Count > 0) notices.Add(DecideOn(changed, canList: keepsRecords));
+        if (IsForJob && deliveries is not null) ListChanged(pending, [.. changed], deliveries);
         var repeated = load.OnChange == ChangedFiles.Append ? changed.ToHashSet() : [];
         var loaded = pending.FindAll(file => file.IsNew || repeated.Contains(file)).ConvertAll(file => file.Object);
         if (!IsForJob && (load.SkipsBadFiles || addsColumns || keepsRecords)) loaded.Clear();
@@ -73,7 +75,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         {
             Defaults = await schema.DefaultsAsync(ct) is { Count: > 0 } defaults ? defaults : null,
             AddsColumns = addsColumns,
-            Records = deliveries?.Changes,
+            Records = deliveries?.Changes ?? (mayStoreNames ? RecordsOfTasks(loaded, log) : null),
         };
         return new OpenTable(datasets, rows, name) { Load = planned };
     }
@@ -85,6 +87,21 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var id = ReadPosition.FilePrefix + Fingerprint.Of(connection.ToLowerInvariant(), path);
         var version = PositionOwner.Hash($"{file.ETag.Trim('"')} {SqlText.Number(file.Length)}");
         return new ReadPosition(id, ReadPosition.Stored(log, id), version);
+    }
+
+    private static RecordChanges? RecordsOfTasks(List<ObjectInfo> loaded, DeltaSnapshot? log)
+    {
+        var repeated = loaded.Select(file => ExternalDeliveries.NameOf(file.Path)).Where(FileRecords.Of(log).ContainsKey);
+        return loaded.Count == 0 ? null : new RecordChanges([.. repeated], []) { AwaitsTasks = true };
+    }
+
+    // A listed file keeps its position, so that a later run can still load or skip it.
+    private void ListChanged(List<SourceFile> pending, HashSet<SourceFile> changed, ExternalDeliveries deliveries)
+    {
+        var isUndecided = load.OnChange is not (ChangedFiles.Skip or ChangedFiles.Append);
+        foreach (var file in pending.Where(file => !file.IsNew && !(load.OnChange == ChangedFiles.Append && changed.Contains(file))))
+            deliveries.MarkChanged(file.Object, isUndecided && changed.Contains(file));
+        if (isUndecided) pending.RemoveAll(changed.Contains);
     }
 
     // With records, the content decides, which only the job reads.
@@ -117,7 +134,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         datasets, table with { HasDeclaredTypes = true }, replaces: false, (await tables.Pseudonyms.FindAsync(target, ct)).Columns, ct);
 
     // Returns the notice.
-    private string DecideOn(List<SourceFile> changed)
+    private string DecideOn(List<SourceFile> changed, bool canList)
     {
         var names = FileNames.Some(changed.ConvertAll(file => ConnectedStore.FileOf(file.Object.Path).Table));
         var cause = changed.Exists(file => file.Position.From == ReadPosition.Lost)
@@ -127,6 +144,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         {
             ChangedFiles.Skip => $"{cause} They were not loaded again.",
             ChangedFiles.Append => $"{cause} They were loaded again, and no earlier rows were removed.",
+            _ when canList => $"{cause} They were not loaded again. information_schema.files says what to do.",
             _ => throw new StorageException($"{cause} Nothing was loaded. Run the statement once with ON CHANGE SKIP to leave them out, "
                 + "or with ON CHANGE APPEND to add all their rows."),
         };

@@ -42,8 +42,16 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
         var change = await PlanChangeAsync(publisher, write, table, ct);
         if (table is null) return change;
         List<DeltaTransaction> records = [];
-        if (write.Plan.Records is { } files) records = FileRecords.ReplaceAll(table, FileRecords.After(table, files.Removed, files.Stored));
-        else if (change is { Removed.Count: > 0 }) records = await FileRecords.AfterReplaceAsync(publisher.Store, table, change, ct);
+        if (write.Plan.Records is { } files)
+        {
+            var defective = files.AwaitsTasks ? await DefectiveFiles.ReadAsync(publisher.Store, write.Run, ct) : [];
+            records = FileRecords.ReplaceAll(table, FileRecords.After(table, files.Removed, [.. files.Stored, .. defective]));
+        }
+        else if (change is { Removed.Count: > 0 })
+        {
+            records = await FileRecords.AfterReplaceAsync(publisher.Store, table, change, ct);
+        }
+
         if (records.Count == 0) return change;
         change ??= new TableChange(Operation);
         return change with { Transactions = [.. change.Transactions, .. records] };

@@ -31,6 +31,13 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             input, plan.Tables.First(t => t.Name == read.Table) with { Read = read.Columns, Filter = read.Filter }, share.Files, part,
             cancellationToken, isUnfiltered: read.Filter?.Statistics is null);
 
+    /// <summary>Adds the share of a table's files that a task shuffles.</summary>
+    internal async Task AddSplitAsync(TaskInput input, BatchPlan plan, JobRun run, TableRead read, BatchTask split, CancellationToken ct)
+    {
+        await AddShareAsync(input, plan, read, split, TaskPart.Whole, ct);
+        await DefectiveFiles.WriteAsync(store, plan, run, input, ct);
+    }
+
     /// <summary>Adds the small tables that a task puts together: what some of the tasks before it have dealt out of each.</summary>
     /// <exception cref="LostShuffleException">What a task has dealt out is missing or damaged.</exception>
     internal async Task AddDealtAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken)
@@ -127,6 +134,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     {
         foreach (var table in plan.Tables.Where(t => names.Contains(t.Name, StringComparer.OrdinalIgnoreCase)))
             await AddTableAsync(input, table, table.Files, TaskPart.Whole, cancellationToken);
+        await DefectiveFiles.WriteAsync(store, plan, run, input, cancellationToken);
         foreach (var index in plan.StagesNamed(names))
         {
             var stage = plan.Graph[index];

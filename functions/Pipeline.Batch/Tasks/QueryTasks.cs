@@ -71,7 +71,7 @@ internal sealed class QueryTasks(
     {
         var ((table, partitions), split) = (stage.Shuffle!, stage.Tasks[task.Index]);
         return writer.WriteShuffleAsync(
-            plan, task, split.Files, input => inputs.AddShareAsync(input, plan, table.Read, split, TaskPart.Whole, ct),
+            plan, task, split.Files, input => inputs.AddSplitAsync(input, plan, task.JobRun, table.Read, split, ct),
             (session, folder) => PartitionAsync(
                 session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes), folder, isRandom: false, ct),
             ct);

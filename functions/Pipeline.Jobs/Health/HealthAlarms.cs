@@ -9,7 +9,7 @@ internal sealed record HealthAlarms
     private const string Container = "monitoring";
     private const string Path = "health.json";
 
-    /// <summary>The tables that subscriptions read or write.</summary>
+    /// <summary>The tables that subscriptions read or write, or that a schedule loads.</summary>
     public IReadOnlyList<string> Subscribed { get; init; } = [];
 
     /// <summary>The tables that have a freshness target.</summary>
@@ -18,6 +18,8 @@ internal sealed record HealthAlarms
     public IReadOnlyList<HealthAlarm> MissedTargets { get; init; } = [];
 
     public IReadOnlyList<HealthAlarm> FailedSubscriptions { get; init; } = [];
+
+    public IReadOnlyList<HealthAlarm> FailedLoads { get => field ?? []; init; }
 
     /// <summary>The stored ones; none if the document is missing or corrupt.</summary>
     public static async Task<HealthAlarms> ReadAsync(IObjectStore store, CancellationToken ct)
@@ -45,7 +47,8 @@ internal sealed record HealthAlarms
     /// <summary>Those of a table that has not been written since they were raised.</summary>
     public IEnumerable<HealthIssue> IssuesOf(DeltaSnapshot table)
     {
-        return Select(FailedSubscriptions, HealthCause.FailedSubscription).Concat(Select(MissedTargets, HealthCause.MissedTarget));
+        return Select(FailedSubscriptions, HealthCause.FailedSubscription).Concat(Select(FailedLoads, HealthCause.FailedLoad))
+            .Concat(Select(MissedTargets, HealthCause.MissedTarget));
 
         IEnumerable<HealthIssue> Select(IEnumerable<HealthAlarm> alarms, HealthCause cause) =>
             from alarm in alarms

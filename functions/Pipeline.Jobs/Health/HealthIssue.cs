@@ -11,7 +11,7 @@ internal enum HealthState
     /// <summary>Rows are missing or doubtful, in it or in a source.</summary>
     Degraded,
 
-    /// <summary>The subscription that writes it has failed.</summary>
+    /// <summary>The subscription or the scheduled load that writes it has failed.</summary>
     Failed,
 }
 
@@ -29,6 +29,7 @@ internal sealed record HealthCause(HealthState State, string Effect, string Pred
     public static readonly HealthCause MissedTarget = new(HealthState.Stale, "out of date", "misses its freshness target");
     public static readonly HealthCause Unreadable = new(HealthState.Stale, "out of date", "cannot be checked");
     public static readonly HealthCause FailedSubscription = new(HealthState.Failed, "out of date", "has a subscription that has failed");
+    public static readonly HealthCause FailedLoad = new(HealthState.Failed, "missing", "has a scheduled load that has failed");
 }
 
 /// <summary>One reason not to trust the rows of a table, or of what is made from it.</summary>

@@ -22,9 +22,11 @@ internal sealed class HealthWatch(JobService jobs, FreshnessMonitor freshness, I
         var all = await new SubscriptionStore(jobs, store).ListAsync(ct);
         var targets = (await freshness.ReadAsync(ct)).OrderBy(target => target.Key, StringComparer.Ordinal).ToList();
         var failures = await Concurrent.SelectAsync(all, one => FindFailureAsync(client, one, all, ct), ct);
+        var loads = await ListLoadsAsync(ct);
+        var failedLoads = await Concurrent.SelectAsync(loads, one => FindFailureAsync(client, one, ct), ct);
         var alarms = new HealthAlarms
         {
-            Subscribed = [.. all.SelectMany(one => one.Reads.Concat(one.Writes)).Distinct()],
+            Subscribed = [.. all.SelectMany(one => one.Reads.Concat(one.Writes)).Union(loads.Select(one => one.Table!.Name))],
             WithTargets = targets.ConvertAll(target => target.Key),
             MissedTargets =
             [
@@ -33,8 +35,43 @@ internal sealed class HealthWatch(JobService jobs, FreshnessMonitor freshness, I
                    select new HealthAlarm(target.Key, now, $"'{target.Key}' is stale. {target.Value.Alarm}"),
             ],
             FailedSubscriptions = [.. failures.SelectMany(some => some)],
+            FailedLoads = [.. failedLoads.OfType<HealthAlarm>()],
         };
         await alarms.ReplaceAsync(store, stored, ct);
+    }
+
+    private async Task<List<StoredSchedule>> ListLoadsAsync(CancellationToken ct)
+    {
+        var schedules = new ScheduleStore(store);
+        var names = await schedules.NamesAsync(ct).Where(TableSchedules.MayLoad).ToListAsync(ct);
+        return [.. (await Concurrent.SelectAsync(names, TryFindAsync, ct)).OfType<StoredSchedule>().Where(one => one.Table is not null)];
+
+        async Task<StoredSchedule?> TryFindAsync(string name)
+        {
+            try
+            {
+                return (await schedules.FindAsync(name, ct))?.Schedule;
+            }
+            catch (StorageException e) when (!e.MayHeal)
+            {
+                return null; // The list of schedules reports it.
+            }
+        }
+    }
+
+    // While a run is under way, the one before it counts.
+    private async Task<HealthAlarm?> FindFailureAsync(DurableTaskClient client, StoredSchedule load, CancellationToken ct)
+    {
+        foreach (var run in load.Runs())
+        {
+            var job = run.JobId is { } id ? await jobs.FindAsync(client, id, ct) : null;
+            var status = job?.Status ?? run.Status;
+            if (status is JobStatus.Pending or JobStatus.Running or JobStatus.Suspended) continue;
+            var detail = $"the scheduled load of '{load.Table!.Name}' has failed. 'pipeline schedules' shows why.";
+            return status == JobStatus.Failed ? new HealthAlarm(load.Table.Name, job?.UpdatedAt ?? run.Time, detail) : null;
+        }
+
+        return null;
     }
 
     // The subscription's name and its error may tell of tables that the readers of its outputs must not see.

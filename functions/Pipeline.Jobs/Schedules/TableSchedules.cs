@@ -27,6 +27,9 @@ internal sealed class TableSchedules(DatasetCatalog datasets)
         return $"{string.Concat(start)}-{Fingerprint.Of(dataset)[..HashLength]}";
     }
 
+    /// <summary>Whether a schedule has the name of one that loads a table.</summary>
+    public static bool MayLoad(string name) => name.StartsWith("load-", StringComparison.Ordinal);
+
     /// <summary>A table's schedule; null if it has none.</summary>
     public async Task<StoredSchedule?> FindAsync(DeltaSnapshot table, CancellationToken ct)
     {

@@ -60,6 +60,7 @@ internal static class RowFiles
             Columns = footer.Columns,
             RowGroups = [new ParquetRowGroup(0, footer.Rows, [])],
             RowsFetched = footer.Rows,
+            Converted = converted,
         };
     }
 

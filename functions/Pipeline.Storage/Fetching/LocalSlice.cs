@@ -26,6 +26,9 @@ public sealed record LocalSlice(string Path, IReadOnlyList<RowRange>? Rows, bool
     /// <summary>The number of rows that a database returned; null for a file, whose rows the plan has counted.</summary>
     internal long? RowsFetched { get; init; }
 
+    /// <summary>What the conversion of a row-oriented file has found; null for Parquet.</summary>
+    internal ConvertedFile? Converted { get; init; }
+
     /// <summary>The slice as a part of a table.</summary>
     /// <param name="partitionColumns">The table's partition columns.</param>
     /// <param name="values">The file's values of these, in their order.</param>

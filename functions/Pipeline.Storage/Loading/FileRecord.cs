@@ -13,6 +13,9 @@ internal enum FileDefectKind
 
     /// <summary>COPY INTO has left it out. The reason may quote values, so the log does not have it.</summary>
     Skipped,
+
+    /// <summary>COPY INTO has found other content under its name, and cannot tell its earlier rows from others.</summary>
+    Changed,
 }
 
 /// <summary>A reason to doubt the rows of a loaded file.</summary>
@@ -46,6 +49,8 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
             + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.TruncatedRow => $"{TruncatedRow} Deliver the whole file.",
         FileDefectKind.Skipped => "COPY INTO has skipped it, and its job says why. Correct or remove it, and load again.",
+        FileDefectKind.Changed => "It has changed since. To load the new content, delete its earlier rows and run COPY INTO with "
+            + "ON CHANGE APPEND. To keep them, run it with ON CHANGE SKIP.",
         _ => $"{Subtotals} Deliver it without them.",
     };
 }
@@ -70,6 +75,17 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     /// <summary>Whether the table lacks its rows.</summary>
     public bool IsSkipped() => Defects is [{ Kind: FileDefectKind.Skipped }];
+
+    /// <summary>Its defect of a kind; null if it has none.</summary>
+    public FileDefect? Find(FileDefectKind kind) => Defects?.FirstOrDefault(defect => defect.Kind == kind);
+
+    /// <summary>The same record with or without a defect that has no subject.</summary>
+    public FileRecord With(FileDefectKind kind, bool isPresent)
+    {
+        var defects = (Defects ?? []).Where(defect => defect.Kind != kind).ToList();
+        if (isPresent) defects.Add(new FileDefect(kind));
+        return this with { Defects = defects.Count > 0 ? defects : null };
+    }
 
     /// <summary>Its path as it was delivered.</summary>
     public string ShownName() => RowOrigins.AsUploaded(Name);

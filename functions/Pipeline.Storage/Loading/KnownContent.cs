@@ -18,7 +18,7 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
         {
             known = [];
             if (table is null) return null;
-            var moves = await FindMovesAsync(table, deliveries, ct);
+            var moves = await MatcherOf(table, ct).FindMovesAsync(deliveries, ct);
             var touched = deliveries.Where(file => IsUnchanged(table, file)).ToList();
             known = [.. touched, .. moves.Values];
             return await ChangeAsync(table, touched, moves, ct) is not { Added: [], Discarded: [], Transactions: [] } and var change
@@ -27,10 +27,11 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
         return known;
 
         async Task<bool> HasKnownAsync(DeltaSnapshot table) =>
-            deliveries.Any(file => IsUnchanged(table, file)) || (await FindMovesAsync(table, deliveries, ct)).Count > 0;
+            deliveries.Any(file => IsUnchanged(table, file)) || (await MatcherOf(table, ct).FindMovesAsync(deliveries, ct)).Count > 0;
     }
 
-    private static bool IsParquet(Delivery file) => DatasetFolders.IsDataFile(file.File.Path);
+    private ContentMatcher MatcherOf(DeltaSnapshot table, CancellationToken ct) =>
+        new(table, async old => await Store.FindAsync(DatasetFolders.Container, $"{dataset}/{old.ShownName()}", ct) is null);
 
     private DeltaAdd Describe(Delivery file) => TableCommitter.Describe(dataset, file.File);
 
@@ -38,9 +39,9 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
     {
         var key = Describe(file).Key;
         // No writer uses such a name twice.
-        if (IsParquet(file) && DeltaPath.HasUuid(file.File.Path))
+        if (file.IsParquet && DeltaPath.HasUuid(file.File.Path))
             return !table.Files.ContainsKey(key) && table.Removed.GetValueOrDefault(key)?.Size == file.File.Length;
-        if (file.Hash is null || FileRecords.Of(table).GetValueOrDefault(file.Name)?.Hash != file.Hash) return false;
+        if (!ContentMatcher.HasSameHash(table, file)) return false;
         if (ContentHash.IsExact(file.File)) return true;
 
         // Loading it again is right whatever its content, as long as nothing has changed its rows.
@@ -49,34 +50,12 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
             + "rewritten since it was loaded. If only its metadata has changed, delete it. If it is a correction, upload it.");
     }
 
-    // By former name.
-    private async Task<Dictionary<string, Delivery>> FindMovesAsync(DeltaSnapshot table, IEnumerable<Delivery> files, CancellationToken ct)
-    {
-        var records = FileRecords.Of(table);
-        var moves = new Dictionary<string, Delivery>();
-        if (LoadOptions.Of(table).Duplicates == LoadPolicy.Allow) return moves;
-        var byContent = records.Values.ToLookup(record => record.ContentKey());
-        var pairs = files.Where(file => file.Hash is not null && !records.ContainsKey(file.Name))
-            .SelectMany(file => byContent[FileRecord.ContentKeyOf(file.Name, file.Hash!)], (file, old) => (New: file, Old: old)).ToList();
-        var names = pairs.Select(pair => pair.Old.ShownName()).Distinct().ToList();
-        var blobs = await Concurrent.SelectAsync(names, name => Store.FindAsync(DatasetFolders.Container, $"{dataset}/{name}", ct), ct);
-        var gone = names.Where((_, i) => blobs[i] is null).ToHashSet();
-        var moved = new HashSet<string>();
-        foreach (var (file, old) in pairs.Where(pair => gone.Contains(pair.Old.ShownName())))
-        {
-            var isInPlace = table.Files.ContainsKey((DeltaPath.FromObject(dataset, $"{dataset}/{old.Name}"), null));
-            if ((IsParquet(file) || !isInPlace) && !moves.ContainsKey(old.Name) && moved.Add(file.Name)) moves[old.Name] = file;
-        }
-
-        return moves;
-    }
-
     private async Task<TableChange> ChangeAsync(
         DeltaSnapshot table, List<Delivery> touched, Dictionary<string, Delivery> moves, CancellationToken ct)
     {
         List<DeltaAdd> added = [], removed = [], discarded = [];
         var renames = moves.ToDictionary(move => move.Key, move => move.Value.Name);
-        foreach (var (name, file) in moves.Concat(touched.ToDictionary(file => file.Name)).Where(pair => IsParquet(pair.Value)))
+        foreach (var (name, file) in moves.Concat(touched.ToDictionary(file => file.Name)).Where(pair => pair.Value.IsParquet))
         {
             var blob = Describe(file);
             if (table.Files.GetValueOrDefault((DeltaPath.FromObject(dataset, $"{dataset}/{name}"), null)) is not { } live)
@@ -91,8 +70,7 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
         }
 
         var rewritten = await UploadOrigin.RenameAsync(Store, tables.Rewriter, table, renames, ct);
-        var records = moves.Select(move => FileRecords.Of(table)[move.Key])
-            .Select(old => old with { Name = moves[old.Name].Name, Notes = $"Moved from '{old.ShownName()}'." });
+        var records = MatcherOf(table, ct).RecordsOf(moves);
         return new TableChange("OPTIMIZE")
         {
             DataChange = false,

@@ -9,12 +9,14 @@ namespace Pipeline.Storage;
 internal sealed record Delivery(ObjectInfo File, string? Hash, IReadOnlyList<string> Warnings)
 {
     /// <summary>Its name in a <see cref="FileRecord"/>.</summary>
-    public string Name => NameOf(File.Path);
+    public string Name { get; init; } = NameOf(File.Path);
+
+    public bool IsParquet => DatasetFolders.IsDataFile(File.Path);
 
     public static string NameOf(string path) => DatasetUploads.ShownName(DatasetFolders.DataName(path))[(path.IndexOf('/') + 1)..];
 }
 
-/// <summary>Holds uploaded and copied files to their table's <see cref="LoadOptions"/>, and makes their records.</summary>
+/// <summary>Holds the files of every route to their table's <see cref="LoadOptions"/>, and makes their records.</summary>
 /// <param name="dataset">The table's name.</param>
 /// <param name="table">The version before the commit; null for none.</param>
 /// <param name="now">The time of the commit.</param>
@@ -40,6 +42,15 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
             .ThenBy(same => same.First().Footer?.Columns.Count(column => column.Type == "VARCHAR" || column.Name == "column1"))
             .SelectMany(same => same.Select(file => file.File)),
     ];
+
+    /// <summary>The defects of a file under the default options, given its reader's warnings and the columns that stay null.</summary>
+    public static List<FileDefect> DefaultDefects(FileRecord file, IEnumerable<string> warnings, IReadOnlyList<string> missing)
+    {
+        var defects = warnings.Select(FileDefect.Of).OfType<FileDefect>().Distinct().ToList();
+        if (file.Rows > 0 && missing.Count > 0 && !HasOptionalColumns(file))
+            defects.Add(new FileDefect(FileDefectKind.MissingColumns, FileNames.Some(missing)));
+        return defects;
+    }
 
     /// <summary>The actions that record some new data files.</summary>
     /// <param name="files">The files. A large delivery has several.</param>
@@ -121,7 +132,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     {
         foreach (var file in added)
         {
-            if (file.Defects?.FirstOrDefault(defect => defect.Kind == FileDefectKind.Duplicate) is not { } same) continue;
+            if (file.Find(FileDefectKind.Duplicate) is not { } same) continue;
             throw Rejected(file, $"has the same content as '{same.Subject}'. Delete it, "
                 + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.");
         }

@@ -94,9 +94,6 @@ public sealed class LoadOptionTests(SharedCluster shared) : IClassFixture<Shared
         Assert.Equal("4321", await _session.RunAsync(Load, Load, "select sum(n) from pulled"));
         Assert.Null((await folder.DescribeAsync()).Health);
 
-        await File.WriteAllTextAsync(PathOf("b.csv"), "shop,n\n2,50000\n");
-        Assert.Contains("have changed", $"{await _session.TryAsync(Load)}", StringComparison.Ordinal);
-
         string PathOf(string file) => Path.Combine(shared.Cluster.Lake, "shops", file);
     }
 
