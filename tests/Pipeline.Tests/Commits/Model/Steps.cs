@@ -59,6 +59,11 @@ internal sealed class Steps(string lake)
     public static Step Rename(string name, string newName) => Atomic(
         $"alter table {name} rename to {newName}", now => now[name] is { } found ? now.Create(newName, found)?.Without(name) : null);
 
+    /// <summary>A rename to a name that its transaction has freed. The history cannot follow, so the recycle bin keeps it.</summary>
+    public static Step RenameOver(string name, string newName) => Atomic($"alter table {name} rename to {newName}", now =>
+        now[name] is ModelTable table && now.Create(newName, table) is { } moved
+            ? moved.Without(name) with { Dropped = moved.Dropped.SetItem(name, table) } : null);
+
     // A DROP also succeeds if another statement has just taken its table away.
     public static Step Drop(string name, string clause = "") => new($"drop table {name} {clause}", seen =>
     {

@@ -55,7 +55,7 @@ internal static class Workloads
             ["upsert"] = (_, n) => Transaction(Steps.Upsert(n.A)),
             ["reload"] = (s, n) => Transaction(Steps.Truncate(n.A), s.Load(n.A)),
             ["rebuild"] = (s, n) => Transaction(Steps.Rename(n.A, n.C), Steps.Drop(n.B), s.Copy(n.B, n.C), Steps.Drop(n.C)),
-            ["swap"] = (_, n) => Transaction(Steps.Rename(n.A, n.C), Steps.Rename(n.B, n.A)),
+            ["swap"] = (_, n) => Transaction(Steps.Rename(n.A, n.C), Steps.RenameOver(n.B, n.A)),
             ["rollback"] = (s, n) => new(Steps.Update(n.A), Steps.Rename(n.A, n.C), s.Create(n.A)) { End = "rollback" },
         };
 
