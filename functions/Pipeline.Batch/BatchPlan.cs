@@ -125,7 +125,7 @@ public sealed record BatchPlan(
     internal JobTarget Target => JobTarget.Of(this);
 
     /// <summary>The columns of the result's files: those of its function, or the query's and the model's.</summary>
-    internal IReadOnlyList<ColumnSchema> Written() => Apply?.Columns ?? [.. ResultColumns, .. Score?.Columns ?? []];
+    internal IReadOnlyList<ColumnSchema> Written() => Apply?.Columns ?? Score?.ApplyTo(ResultColumns) ?? ResultColumns;
 
     /// <summary>The same as they are stored. What goes on to a dataset has the types that other programs read in one.</summary>
     internal IReadOnlyList<ColumnSchema> Stored() =>

@@ -88,6 +88,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var (lowered, open, faults) = job;
         var spec = lowered.Spec;
         var tables = lowered.Tables;
+        if (spec.Options.TaskSize is null && BatchScoring.TaskSizeFor(spec, tables) is { } taskSize)
+            lowered = lowered with { Spec = spec = spec with { Options = spec.Options with { TaskSize = taskSize } } };
         if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
         if (Disk is not null && !tables.Any(table => table.IsLocal))
@@ -105,7 +107,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column from one of the model's.
         var lacksModel = spec.Score is not null && score is null;
-        IReadOnlyList<ColumnSchema>? columns = query is null || lacksModel ? null : [.. query.Result, .. score?.Columns ?? []];
+        IReadOnlyList<ColumnSchema>? columns = query is null || lacksModel ? null : score?.ApplyTo(query.Result) ?? query.Result;
         var apply = query is null ? null : PlanApply(spec.Apply, query.Result, faults);
         if (spec.Apply is not null) columns = apply?.Columns;
         await JobTarget.Of(lowered).CheckAsync(publisher, new TargetCheck(columns, jobId, spec.Checks, open, faults), cancellationToken);

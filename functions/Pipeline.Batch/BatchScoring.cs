@@ -12,6 +12,14 @@ public sealed record BatchScore(ModelPin Model, string As, IReadOnlyList<ColumnS
 {
     [JsonInclude]
     internal ScoreOptions Options { get; init; } = ScoreOptions.Default;
+
+    /// <inheritdoc cref="IRowScorer.Dropped"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Dropped { get; init; }
+
+    /// <summary>The columns of a query's rows once they are scored.</summary>
+    internal IReadOnlyList<ColumnSchema> ApplyTo(IEnumerable<ColumnSchema> query) =>
+        [.. query.Where(column => Dropped?.Contains(column.Name, StringComparer.OrdinalIgnoreCase) != true), .. Columns];
 }
 
 /// <summary>Has a model score the rows of a job's result.</summary>
@@ -19,6 +27,16 @@ public sealed class BatchScoring(IRowScorers models)
 {
     /// <summary>Null in an app without monitoring.</summary>
     internal IDriftNotifier? Notifier { get; init; }
+
+    /// <summary>The size of tasks that score images, which cost far more than reading their bytes; null for other tasks.</summary>
+    internal static long? TaskSizeFor(BatchSpec spec, IReadOnlyList<OpenTable> tables)
+    {
+        const long MinBytes = 1 << 20;
+        const int TasksPerSlot = 4;
+        if (spec.Score is null) return null;
+        var bytes = tables.Where(table => table.Schema.Columns.Any(column => column.Type == "BLOB")).Sum(table => table.Bytes);
+        return bytes == 0 ? null : Math.Clamp(bytes / (TasksPerSlot * spec.Options.ParallelTasks), MinBytes, TaskPacking.LargestShare);
+    }
 
     /// <summary>Finds the model, and makes sure that it fits the rows.</summary>
     /// <param name="score">What the spec says.</param>
@@ -34,7 +52,7 @@ public sealed class BatchScoring(IRowScorers models)
                 throw new SpecException("/onDrift", "The app has no webhook to notify. Set PipelineNotifyWebhook, or use 'fail'.");
             using var scorer = await models.OpenAsync(score, columns, cancellationToken);
             var pin = new ModelPin(score.Model, scorer.Version, scorer.Fingerprint);
-            return new BatchScore(pin, score.As, scorer.Columns) { Options = score.Options };
+            return new BatchScore(pin, score.As, scorer.Columns) { Options = score.Options, Dropped = scorer.Dropped };
         }
         catch (SpecException e)
         {

@@ -14,6 +14,9 @@ public interface IRowScorer : IDisposable
     /// <summary>The columns that it adds behind those of the rows.</summary>
     IReadOnlyList<ColumnSchema> Columns { get; }
 
+    /// <summary>The columns of the rows that it leaves out; null for none.</summary>
+    internal IReadOnlyList<string>? Dropped => null;
+
     /// <summary>How many of the rows so far had a number outside the range that the model was trained on.</summary>
     long RowsOutsideRange => 0;
 

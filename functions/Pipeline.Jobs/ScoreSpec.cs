@@ -26,7 +26,7 @@ public sealed record ScoreSpec(string Model, int? Version, string As)
     internal static SpecField<SpecReader?> Declare(SpecTable spec, string about) => spec.Section("score", Fields.Table, about, shorthand: "model");
 
     /// <summary>Reads the field's object; null where there is none, or no model in it.</summary>
-    internal static ScoreSpec? Read(SpecReader? score)
+    internal static ScoreSpec? Read(SpecReader? score, bool isStream = false)
     {
         if (score is null)
             return null;
@@ -34,6 +34,8 @@ public sealed record ScoreSpec(string Model, int? Version, string As)
         if (name.Any(char.IsControl))
             score.Fault("as", "A column name must not contain control characters.");
         var options = Fields.Options.Read(score);
+        if (isStream && options.DropInputs)
+            score.Fault("dropInputs", "A stream keeps all columns of its query. Remove 'dropInputs'.");
         score.End();
         return model is null ? null : new ScoreSpec(model, version, name) { Options = options };
     }

@@ -32,6 +32,13 @@ internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = nu
         }
     }
 
+    /// <summary>Takes out the state that was kept last among those whose keys begin so; null if there is none.</summary>
+    public TState? TakeLatest(string prefix)
+    {
+        lock (_gate)
+            return _kept.FirstOrDefault(kept => kept.Key.StartsWith(prefix, StringComparison.Ordinal)) is { } last ? Take(last.Key) : null;
+    }
+
     /// <summary>Keeps a state for the next task.</summary>
     /// <param name="key">The task that will ask for it.</param>
     /// <param name="state">The state.</param>

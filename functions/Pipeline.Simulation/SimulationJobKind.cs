@@ -81,7 +81,7 @@ public sealed class SimulationJobKind(SimulationEngine engine) : IJobKind
         var transport = TransportChoice.Describe(engine.Planner.Transport);
         var hosts = spec.Hosts == 1 ? "host, messages in memory" : $"hosts, messages between hosts via {transport}";
         yield return $"{spec.Ranks:N0} ranks on {spec.Hosts:N0} {hosts}";
-        if (InstancePool.HostBytes(spec.Plan, spec.Layout) is > 0 and var bytes)
+        if (LayoutMemory.HostBytes(spec.Plan, spec.Layout) is > 0 and var bytes)
             yield return $"{ByteSize.Format(bytes)} of memory on each host";
         if (spec.Auto.Any)
             yield return "this is the smallest layout: the job measures its costs, and then chooses what is 'auto'";

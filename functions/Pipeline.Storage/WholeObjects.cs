@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 
 namespace Pipeline.Storage;
@@ -10,9 +11,22 @@ internal static class WholeObjects
     public static async Task<byte[]> ReadAllAsync(this IObjectStore store, string container, string path, CancellationToken cancellationToken)
     {
         await using var stream = await store.OpenReadAsync(container, path, cancellationToken);
-        using var buffer = new MemoryStream();
-        await stream.CopyToAsync(buffer, cancellationToken);
-        return buffer.ToArray();
+        // A stream need not know its length, and a buffer that doubles would take up to five times the memory of a large object.
+        const int ChunkBytes = 1 << 17;
+        var (chunks, length) = (new List<byte[]>(), 0);
+        while (length == chunks.Count * ChunkBytes)
+        {
+            chunks.Add(ArrayPool<byte>.Shared.Rent(ChunkBytes));
+            var read = await stream.ReadAtLeastAsync(chunks[^1].AsMemory(0, ChunkBytes), ChunkBytes, false, cancellationToken);
+            length = read <= Array.MaxLength - length ? length + read : throw new IOException($"{container}/{path} is too large.");
+        }
+        var bytes = GC.AllocateUninitializedArray<byte>(length);
+        foreach (var (index, chunk) in chunks.Index())
+        {
+            chunk.AsSpan(0, Math.Min(ChunkBytes, length - (index * ChunkBytes))).CopyTo(bytes.AsSpan(index * ChunkBytes));
+            ArrayPool<byte>.Shared.Return(chunk);
+        }
+        return bytes;
     }
 
     /// <summary>What an object says as JSON.</summary>

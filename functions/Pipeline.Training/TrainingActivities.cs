@@ -1,5 +1,6 @@
 using Microsoft.Azure.Functions.Worker;
 using Pipeline.Jobs;
+using Pipeline.Jobs.Exchange;
 using Pipeline.Storage;
 
 namespace Pipeline.Training;
@@ -46,8 +47,11 @@ public sealed class TrainingActivities(
         var job = await workspace.OpenAsync(run, token);
         var shape = TrainingShape.Of(job.Plan).With(job.Index);
         if (job.Spec.Model.IsEstimator)
-            return shape;
-        await state.WriteAsync(run.Checkpoint(0), (await pretrained.StartAsync(job, token)).ToBytes(), token);
+            return shape.Workers > 1 ? shape with { Transport = await rounds.Peers!.ChooseAsync(run, token) } : shape;
+        var first = await pretrained.StartAsync(job, token);
+        await state.WriteAsync(run.Checkpoint(0), (job.NeedsOptimizerAt(0) ? first : first with { Slots = [] }).ToBytes(), token);
+        if (workspace.Topology is { IsSingleProcess: true } && shape.Workers > 1 && await workspace.Workers!.HasChannelAsync(job, token))
+            return shape with { IsDistributed = true, Transport = new TransportChoice(LocalTransport.TransportName) };
         var isDistributed = job.IsSynchronous && workspace.Topology is { IsSingleProcess: false };
         // Workers that have to share the labelled slots must not wait for each other.
         if (shape.Requires is [_, ..] labels && workspace.Placement is { } placement)

@@ -10,12 +10,19 @@ internal sealed record TrainingChoices(
     // Optimiser steps: how many a training should have, and how many without improvement end it.
     private const int Steps = 2_000;
     private const int PatienceSteps = 200;
+    private const int FineTuningSteps = 300;
+
+    // A higher one would undo what a pretrained network has learnt.
+    private const double FineTuningRate = 2e-4;
 
     // Input values in all samples, below which a second worker costs more than it saves: it may even need another instance.
     private const long MinValuesForTwoWorkers = 1_000_000;
 
     /// <summary>The number of workers; null keeps the spec's.</summary>
     public int? Workers { get; init; }
+
+    /// <summary>Why that number was chosen; null if nothing was measured.</summary>
+    public string? WorkersReason { get; init; }
 
     /// <summary>The complete settings of trees; null for other models.</summary>
     public TreeSpec? Trees { get; init; }
@@ -54,7 +61,12 @@ internal sealed record TrainingChoices(
         var usualBatch = BatchSizeFor(samples, spec.Data with { Features = features }, spec.Slices);
         var batchSize = spec.Open.HasFlag(OpenFields.BatchSize) ? usualBatch : spec.BatchSize;
         var (epochs, stopping) = (spec.Epochs, spec.Stopping);
-        if (spec.Open.HasFlag(OpenFields.Epochs))
+        if (spec.Open.HasFlag(OpenFields.Epochs) && IsFineTuning(spec.Model))
+        {
+            epochs = (int)Math.Clamp(Math.Ceiling(FineTuningSteps / StepsPerEpoch(usualBatch)), 3, 15);
+            stopping ??= new StoppingSpec("loss", 3, 1e-4);
+        }
+        else if (spec.Open.HasFlag(OpenFields.Epochs))
         {
             var perEpoch = StepsPerEpoch(spec.Open.HasFlag(OpenFields.IsTrial) ? usualBatch : batchSize);
             epochs = (int)Math.Clamp(Math.Ceiling(Steps / perEpoch), 10, 200);
@@ -85,8 +97,9 @@ internal sealed record TrainingChoices(
     };
 
     /// <summary>Whether the data decides the number of workers. With other strategies and encodings, the weights depend on it.</summary>
-    public static bool ChoosesWorkers(TrainingSpec spec) =>
-        spec.Open.HasFlag(OpenFields.Workers) && spec is { Strategy.Type: StrategySpec.Synchronous, Exchange.Encoding: "fp32" };
+    public static bool ChoosesWorkers(TrainingSpec spec) => spec.Open.HasFlag(OpenFields.Workers) && spec.IsExact;
+
+    private static bool IsFineTuning(ModelSpec model) => model.Architecture is not null && (model.Weights ?? model.From) is not null;
 
     private static long Width(DataSpec data) => Math.Max(data.InputShape().Aggregate(1L, (a, b) => a * b), 1);
 
@@ -117,7 +130,9 @@ internal sealed record TrainingChoices(
     // A step of Adam moves a weight by about the rate, so fewer steps need a higher one. A linear model needs the largest weights.
     private static double RateFor(TrainingSpec spec, double steps)
     {
-        if (spec.Model.From is not null || spec.Model.Program is not null)
+        if (IsFineTuning(spec.Model))
+            return FineTuningRate;
+        if (spec.Model is not { From: null, Program: null, Architecture: null })
             return spec.Optimizer.LearningRate;
         var weighted = spec.Model.Layers.Count(layer => layer.Type is "linear" or "conv2d");
         var isLinear = weighted == 1 && spec.Model.Layers.All(layer => layer.Type != "residual");

@@ -78,7 +78,12 @@ public sealed record TrainingCursor(
             return 1;
         var toEpoch = Shape.RoundsPerEpoch - (Round % Shape.RoundsPerEpoch);
         var toCheckpoint = Shape.CheckpointEvery - (Round % Shape.CheckpointEvery);
-        return Math.Min(Pace.Leg, Shape.IsDistributed && Wanted is null ? toEpoch : Math.Min(toEpoch, toCheckpoint));
+        var rest = Shape.IsDistributed && Wanted is null ? toEpoch : Math.Min(toEpoch, toCheckpoint);
+        if (Shape.Transport is null)
+            return Math.Min(Pace.Leg, rest);
+        // A single round would have no channel, and each task costs a checkpoint, so a short rest is joined to the task before it.
+        var rounds = Math.Max(Pace.Leg, 2);
+        return 2 * rest <= 3 * rounds ? rest : rounds;
     }
 
     /// <summary>Takes over another number of workers, where a checkpoint allows it.</summary>

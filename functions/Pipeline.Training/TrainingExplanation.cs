@@ -18,23 +18,26 @@ internal static class TrainingExplanation
         {
             var what = training.Model.Algorithm switch
             {
-                Algorithms.Trees => "Gradient-boosted trees, trained by one worker",
+                Algorithms.Trees => "Gradient-boosted trees, trained by as few workers as can hold the rows,",
                 Algorithms.Linear => "A linear model, trained by one worker",
                 _ => "The best of a linear model, trees and a network, trained side by side",
             };
             PlanStage train = new("train", ["prepare"], plan.Trials?.Count ?? 1, 0, 0, 0, plan.Warnings ?? []);
             return new JobPlan(spec.Kind, spec.Name, $"{what} on {rows:N0} rows.", [prepare, train, publish], [.. Tables(plan)], []);
         }
-        var upTo = TrainingChoices.ChoosesWorkers(training) ? "up to " : "";
+        var workers = TrainingChoices.ChoosesWorkers(training) ? "an automatic number of" : DataIndex.Name(training.Workers);
         var strategy = training.Strategy.Type == StrategySpec.Federated && training.Strategy.ShardBy is { } column
             ? $"federated, one worker per value of {column}"
-            : string.Create(CultureInfo.InvariantCulture, $"{training.Strategy.Type}, {upTo}{training.Workers} workers");
+            : string.Create(CultureInfo.InvariantCulture, $"{training.Strategy.Type}, {workers} workers");
         var isPartial = training.Data.Features.Any(f => f.Categories is { Count: 0 }) || training.Data.Label.Inferred is not null;
         var epochs = training.Open.HasFlag(OpenFields.Epochs) ? "an automatic number of" : DataIndex.Name(training.Epochs);
         var summary = string.Create(CultureInfo.InvariantCulture,
             $"{(isPartial ? "At least " : "")}{network.WeightCount:N0} weights, "
             + $"trained on {rows:N0} rows for {epochs} epochs; {strategy}.");
-        var exchanged = Contribution.ToBytes([new Piece(0, 1, 1, 0, new float[network.WeightCount + network.BufferCount])], training.Exchange, network.WeightCount).Length;
+        var values = network.WeightCount + network.BufferCount;
+        var exchanged = WorkerPlanner.NeedsChannel(network) && training.IsExact
+            ? network.TrainableBytes
+            : Contribution.ToBytes([new Piece(0, 1, 1, 0, new float[values])], training.Exchange, network.WeightCount).Length;
         PlanStage[] stages =
         [
             prepare,
@@ -49,6 +52,8 @@ internal static class TrainingExplanation
     {
         foreach (var warning in plan.Warnings ?? [])
             yield return warning;
+        if (plan.IsStreamed && !plan.Spec.Data.NeedsStrings)
+            yield return "streams its samples from storage";
         if (plan.Trials is { } trials)
             yield return $"tries {trials.Count} combinations of {string.Join(", ", trials[0].Values.Keys)}, one at a time; the better half advances";
         if (plan.Parent is { } parent)

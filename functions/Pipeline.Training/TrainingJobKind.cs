@@ -20,6 +20,8 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
 
     internal LabelGuard? Labels { get; init; }
 
+    internal WorkerPlanner? Workers { get; init; }
+
     /// <inheritdoc/>
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken) =>
         spec.Keep(await CheckAsync(spec, cancellationToken));
@@ -46,6 +48,8 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
             throw new SpecException("/kind", TrainingSwitch.Remedy);
         await Placement.CheckAsync(read.Requires ?? [], cancellationToken);
         var plan = await planner.PlanAsync(read, cancellationToken);
+        if (Workers is not null)
+            await Workers.CheckAsync(plan, programs, cancellationToken);
         if (Labels is not null)
             await Labels.CheckAsync(read, cancellationToken);
         return plan;

@@ -255,8 +255,8 @@ public static class TrainingOrchestrator
             ["rebuilt"] = at.Total.Rebuilt,
             ["leftOut"] = at.LeftOut,
         }, model.Artifacts);
-        if (at.Shape.Transport?.Warning is { } warning)
-            output = output with { Warnings = [warning] };
+        if (new[] { at.Shape.WorkersReason, at.Shape.Transport?.Warning }.OfType<string>().ToList() is { Count: > 0 } warnings)
+            output = output with { Warnings = warnings };
         try
         {
             await context.CallActivityAsync(nameof(TrainingActivities.ForgetTraining), at.JobRun.Whole, JobOrchestration.Retries);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>What a training job is going to do, with every file that it reads pinned to its version.</summary>
@@ -15,6 +17,10 @@ public sealed record TrainingPlan(TrainingSpec Spec, SampleSource Source, Sample
 
     /// <summary>What the user should know about the features; null for nothing.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>Whether it has so many samples that they are stored in <see cref="SampleBlocks"/>, and never all loaded.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsStreamed { get; init; }
 
     /// <summary>Builds the network that is trained; null for an estimator.</summary>
     internal Network? BuildNetwork(TrainingPrograms programs) =>

@@ -9,10 +9,13 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
     private const long BytesPerTask = 64 * 1024 * 1024;
 
     // Pictures unfold to many times what they are stored in.
-    private const long SampleBytesPerTask = 256 * 1024 * 1024;
+    private const long SampleBytesPerTask = 64 * 1024 * 1024;
 
     // Numbers of a batch that a worker looks at in one go: a gigabyte.
     private const long MostInputs = 1 << 28;
+
+    /// <summary>The bytes of samples beyond which workers stream them.</summary>
+    internal long MaxLoadedBytes { get; set; } = SampleBytesPerTask;
 
     /// <summary>Plans validation by time or by group.</summary>
     internal HoldOutPlanner? HoldOuts { get; init; }
@@ -26,6 +29,7 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         try
         {
             (spec, parent) = await pretrained.ResolveAsync(spec, cancellationToken);
+            spec = VisionModels.Complete(spec);
             // Default features are not known yet; any number of them tells whether the layers fit together.
             if (!spec.Model.IsEstimator)
                 programs.Build(spec.Model, spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape(), spec.Outputs());
@@ -36,7 +40,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         }
         catch (Exception e) when (e is TrainingException or TorchUnavailableException)
         {
-            faults.Add(new SpecFault("/model/program", e is TrainingException { Advice: var advice } ? $"{e.Message} {advice}" : e.Message));
+            faults.Add(new SpecFault(spec.Model.Program is null ? "/model" : "/model/program",
+                e is TrainingException { Advice: var advice } ? $"{e.Message} {advice}" : e.Message));
         }
         var warnings = new List<string>();
         (spec, var source, var training) = await OpenAsync(
@@ -61,10 +66,21 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         var rows = training.Sum(f => f.Rows);
         if (source is not null && spec.Data.Where is null && rows < spec.Workers && !spec.Model.IsEstimator)
             faults.Add(new SpecFault("/workers", $"Dataset '{spec.Data.Dataset}' has {rows} rows, too few for {spec.Workers} workers."));
-        return faults.Count == 0
-            ? new TrainingPlan(spec, source!, validationSource, [.. Pack(training, spec.Data, false), .. Pack(validation, spec.Data, true)])
-            { Parent = parent, Trials = trials, Warnings = warnings.Count > 0 ? warnings : null }
-            : throw new SpecException(faults);
+        if (faults.Count > 0)
+            throw new SpecException(faults);
+        var stride = SampleReader.Empty(spec.Data).Stride;
+        var isStreamed = Math.Max(rows, validation.Sum(file => file.Rows)) * stride > MaxLoadedBytes;
+        IReadOnlyList<PrepareTask> tasks = [.. Pack(Parts(training), spec.Data, false), .. Pack(Parts(validation), spec.Data, true)];
+        return new TrainingPlan(spec, source!, validationSource, tasks)
+        {
+            Parent = parent,
+            Trials = trials,
+            Warnings = warnings.Count > 0 ? warnings : null,
+            IsStreamed = isStreamed,
+        };
+
+        List<DataFile> Parts(IEnumerable<DataFile> groups) =>
+            [.. groups.SelectMany(one => Split(one, Math.Max(1, MaxLoadedBytes / stride)))];
     }
 
     // The first candidate stands for all, but for their networks.
@@ -79,11 +95,18 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
             var spec = trial.Spec with
             {
                 Data = first.Data,
-                Model = model.From is null ? model : first.Model with { Freeze = model.Freeze },
+                Model = model.From is null
+                    ? model with { WeightsETag = first.Model.WeightsETag }
+                    : first.Model with { Freeze = model.Freeze },
                 Open = trial.Spec.Open | OpenFields.IsTrial,
             };
             try
             {
+                // All trials share the shards of the first.
+                if (faults.Count == 0 && (spec.Model.Architecture ?? first.Model.Architecture) is not null)
+                    spec = VisionModels.Complete(spec) with { Slices = first.Slices };
+                if (spec.BatchSize < spec.Slices && spec.Strategy.Type != StrategySpec.Federated)
+                    faults.Add(new SpecFault("/search", $"A batch of {spec.BatchSize} is too small. Set options.slices lower."));
                 if (faults.Count == 0)
                     programs.Build(spec.Model, spec.Data.InputShape(), spec.Outputs());
             }
@@ -108,10 +131,7 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
             if (warnings is not null)
                 spec = spec with { Data = await new FeaturePlanner(sources, table, faults, warnings).PlanAsync(spec, cancellationToken) };
             var source = await sources.BuildAsync(spec.Data, table.Columns, dataset.PartitionColumns, name, shardBy, withLabel: true, cancellationToken);
-            var files = Files(dataset, source);
-            if (FaultOf(files, spec.Data) is { } fault)
-                faults.Add(new SpecFault(pointer, fault));
-            return (spec, source, files);
+            return (spec, source, Files(dataset, source));
         }
         catch (SpecException e)
         {
@@ -133,11 +153,16 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
            select new DataFile(file.Object.Path, file.Object.ETag, [rowGroup.Index], rowGroup.Item.FirstRow, rowGroup.Item.Rows, bytes, file.Partition) { Deletes = file.Deletes },
     ];
 
-    /// <summary>What is wrong with row groups, each of which is read as a whole; null if nothing is.</summary>
-    internal static string? FaultOf(IReadOnlyList<DataFile> groups, DataSpec data) =>
-        groups.FirstOrDefault(g => g.Rows * SampleReader.Empty(data).Stride > Array.MaxLength) is { } large
-            ? $"A row group of {large.Path} has {large.Rows:N0} rows, which become {ByteSize.Format(large.Rows * SampleReader.Empty(data).Stride)} of samples; the limit is {ByteSize.Format(Array.MaxLength)}. Write the file with smaller row groups."
-            : null;
+    /// <summary>Cuts a row group whose samples would not fit a task. The rows of a text file or a database are only estimated.</summary>
+    private static IEnumerable<DataFile> Split(DataFile whole, long maxRows)
+    {
+        var parts = (int)((whole.Rows + maxRows - 1) / maxRows);
+        if (parts <= 1 || RowFileVersion.Is(whole.ETag) || IDatabases.IsRange(whole.ETag))
+            return [whole];
+        return from part in Enumerable.Range(0, parts)
+               let offset = whole.Rows * part / parts
+               select whole with { Offset = offset, FirstRow = whole.FirstRow + offset, Rows = (whole.Rows * (part + 1) / parts) - offset };
+    }
 
     /// <summary>Packs row groups into tasks, in row order; neighbours of one file become one part of it.</summary>
     internal static IEnumerable<PrepareTask> Pack(IReadOnlyList<DataFile> groups, DataSpec data, bool forValidation)
@@ -154,7 +179,7 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
                 (rows, bytes) = (0, 0);
             }
             (rows, bytes) = (rows + group.Rows, bytes + group.Bytes);
-            if (share.Count > 0 && share[^1] is { } last && last.Path == group.Path)
+            if (share.Count > 0 && share[^1] is { } last && last.Path == group.Path && (last.Offset ?? group.Offset) is null)
                 share[^1] = last with { RowGroups = [.. last.RowGroups, .. group.RowGroups], Rows = last.Rows + group.Rows, Bytes = last.Bytes + group.Bytes };
             else
                 share.Add(group);

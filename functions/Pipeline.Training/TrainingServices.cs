@@ -19,6 +19,7 @@ public static class TrainingServices
                 new TrainingJobKind(provider.GetRequiredService<TrainingPlanner>(), provider.GetRequiredService<TrainingPrograms>())
                 {
                     Placement = provider.GetService<TaskPlacement>() ?? new TaskPlacement(),
+                    Workers = provider.GetRequiredService<WorkerPlanner>(),
                     Labels = new LabelGuard(provider.GetRequiredService<IObjectStore>()),
                 })
             .AddSingleton<IJobKind, EvaluationJobKind>()
@@ -42,9 +43,13 @@ public static class TrainingServices
                 provider.GetRequiredService<TrainingPrograms>(),
                 provider.GetRequiredService<IObjectStore>())
             {
+                Workers = provider.GetRequiredService<WorkerPlanner>(),
+                Exchange = provider.GetRequiredService<RoundExchange>(),
                 Topology = provider.GetService<Topology>(),
                 Placement = provider.GetService<TaskPlacement>(),
             })
+            .AddSingleton(provider =>
+                ActivatorUtilities.CreateInstance<WorkerPlanner>(provider, provider.GetRequiredService<RoundExchange>().Peers!))
             .AddSingleton<TrainingBlobs>()
             .AddSingleton<WarmWorkers>()
             .AddSingleton<Postbox>()

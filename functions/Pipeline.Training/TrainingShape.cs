@@ -60,6 +60,10 @@ public sealed record TrainingShape(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal TransportChoice? Transport { get; init; }
 
+    /// <inheritdoc cref="TrainingChoices.WorkersReason"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? WorkersReason { get; init; }
+
     /// <summary>No training, for a reason.</summary>
     public static TrainingShape Failed(JobError error) => new(0, new StrategySpec(), 0, 0, 0, 1, 0, "", Error: error);
 
@@ -76,6 +80,7 @@ public sealed record TrainingShape(
     internal TrainingShape With(DataIndex index) => this with
     {
         Workers = Strategy.Type == StrategySpec.Federated ? index.Shards.Count : index.Choices?.Workers ?? Workers,
+        WorkersReason = index.Choices?.WorkersReason,
         Slices = index.Shards.Count,
         Rounds = index.Rounds,
         RoundsPerEpoch = index.RoundsPerEpoch,

@@ -72,6 +72,8 @@
       href: guides/predict-a-column.md
     - name: Train a neural network
       href: guides/train-networks.md
+    - name: Recognise photos
+      href: guides/recognise-photos.md
     - name: Score data with a model
       href: guides/score-data.md
     - name: Evaluate and promote models

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Pipeline.Jobs;
-using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;

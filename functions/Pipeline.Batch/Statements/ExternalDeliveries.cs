@@ -77,7 +77,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         StoreUnlessDuplicates(read.Where(file => !Moved.Contains(file.Key.File)), bad);
         foreach (var file in bad.Keys.Where(file => _records.GetValueOrDefault(NameOf(file))?.IsSkipped() != true))
             Changes.Stored.Add(NewRecord(file, rows: 0) with { Defects = [new FileDefect(FileDefectKind.Skipped)] });
-        await ForgetGoneAsync(ct);
+        await WithdrawRemovedAsync(ct);
     }
 
     private static string NameOf(ObjectInfo file) => NameOf(file.Path);
@@ -86,8 +86,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
 
     private FileRecord NewRecord(ObjectInfo file, long rows) => new(NameOf(file), rows, datasets.Time.GetUtcNow());
 
-    // Removing a listed file withdraws it.
-    private async Task ForgetGoneAsync(CancellationToken ct)
+    private async Task WithdrawRemovedAsync(CancellationToken ct)
     {
         foreach (var record in _records.Values.Where(record => record.IsSkipped() || record.Find(FileDefectKind.Changed) is not null))
         {

@@ -18,6 +18,20 @@ internal sealed record ExchangeCost(double Latency, double SecondsPerByte)
 
     public double Of(double bytes) => Latency + (bytes * SecondsPerByte);
 
+    /// <summary>Measures a transport or, if it does not work, the blobs that would replace it.</summary>
+    public static async Task<(string Transport, ExchangeCost Cost)> MeasureOrFallBackAsync(
+        PeerExchange exchange, string transport, string folder, CancellationToken ct)
+    {
+        try
+        {
+            return (transport, await MeasureAsync(exchange, transport, folder, ct));
+        }
+        catch (ExchangeException)
+        {
+            return (BlobTransport.TransportName, await MeasureAsync(exchange, BlobTransport.TransportName, folder, ct));
+        }
+    }
+
     /// <summary>Times a few messages between two channels of this task.</summary>
     /// <exception cref="ExchangeException">The transport does not work.</exception>
     public static async Task<ExchangeCost> MeasureAsync(PeerExchange exchange, string transport, string folder, CancellationToken ct)

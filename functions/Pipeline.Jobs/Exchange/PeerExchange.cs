@@ -11,7 +11,7 @@ internal sealed class PeerExchange(
 
     private static readonly string[] s_preference = ["redis", "direct", BlobTransport.TransportName];
 
-    private readonly List<IExchangeTransport> _transports = [.. transports, new BlobTransport(store, time)];
+    private readonly List<IExchangeTransport> _transports = [.. transports, new BlobTransport(store, time), new LocalTransport(time)];
 
     /// <summary>The transport that the settings name, or else the best that the app has.</summary>
     /// <exception cref="SpecException">The app has no such transport.</exception>

@@ -51,6 +51,17 @@ internal sealed class PeerInbox(TimeProvider time)
         }
     }
 
+    /// <summary>Adds a whole message, without copying it.</summary>
+    public void Add(int from, string name, byte[] bytes)
+    {
+        lock (_gate)
+        {
+            var message = Find(from, name);
+            message.Bytes = bytes;
+            message.Arrival.TrySetResult(null);
+        }
+    }
+
     /// <summary>Notes that nothing more will come from one peer.</summary>
     public void Close(int from, ExchangeException reason)
     {

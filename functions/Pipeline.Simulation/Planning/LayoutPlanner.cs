@@ -1,4 +1,5 @@
 using System.Globalization;
+using Pipeline.Jobs;
 using Pipeline.Jobs.Exchange;
 using Pipeline.Simulation.Spec;
 using Pipeline.Storage;
@@ -106,7 +107,7 @@ internal sealed class LayoutPlanner(SimulationSpec spec, InstancePool pool, long
     private SpecException TooLarge()
     {
         var enough = Enumerable.Range(1, SimulationSpec.MaxHosts).Select(hosts => new Layout(hosts, hosts, spec.InnerSteps))
-            .FirstOrDefault(layout => IsPossible(layout) && InstancePool.HostBytes(Plan, layout) <= pool.Memory);
+            .FirstOrDefault(layout => IsPossible(layout) && LayoutMemory.HostBytes(Plan, layout) <= pool.Memory);
         var remedy = enough is null ? "Use larger instances"
             : $"It would fit {ReadReport.Plural(enough.Hosts, "host")} on an instance each: set 'hosts' and 'ranks' to {enough.Hosts}";
         var missing = enough?.Hosts > pool.Count ? $" in a cluster with that many members (this app has {pool.Count})" : "";

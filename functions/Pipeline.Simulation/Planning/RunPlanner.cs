@@ -96,19 +96,13 @@ internal sealed class RunPlanner(
     {
         try
         {
-            return await layouts.ChooseAsync(() => MeasureAsync(transport?.Current ?? BlobTransport.TransportName));
-        }
-        catch (ExchangeException)
-        {
-            return await layouts.ChooseAsync(() => MeasureAsync(BlobTransport.TransportName));
+            return await layouts.ChooseAsync(() => ExchangeCost.MeasureOrFallBackAsync(
+                peers, transport?.Current ?? BlobTransport.TransportName, $"{SimulationFiles.Messages(run.JobId, run.Run)}probe/", ct));
         }
         catch (SimulationException e)
         {
             throw new SpecException("/program", $"{e.Message} {e.Advice}".Trim());
         }
-
-        async Task<(string, ExchangeCost)> MeasureAsync(string name) =>
-            (name, await ExchangeCost.MeasureAsync(peers, name, $"{SimulationFiles.Messages(run.JobId, run.Run)}probe/", ct));
     }
 
     private async Task StoreInputsAsync(JobRun run, ProgramInputs inputs, WriteCondition condition, CancellationToken ct)

@@ -44,7 +44,7 @@ internal sealed class LegRunner(
     {
         var (spec, leg) = (run.Spec, run.Leg);
         var group = TakeWarm(leg);
-        var bytes = InstancePool.HostBytes(spec.Plan, spec.Layout);
+        var bytes = LayoutMemory.HostBytes(spec.Plan, spec.Layout);
         using var lease = memory is null || bytes < InstanceMemory.Unit / 4 ? null : await memory.LeaseAsync(bytes, bytes, ct);
         if (group is null) await run.Presence.StartAsync(ct);
         await using var channel = await OpenAsync(spec, leg, ct);

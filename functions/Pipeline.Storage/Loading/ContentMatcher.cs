@@ -20,8 +20,8 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         var pairs = files.Where(file => file.Hash is not null && _records.GetValueOrDefault(file.Name)?.IsSkipped() != false)
             .SelectMany(file => byContent[FileRecord.ContentKeyOf(file.Name, file.Hash!)], (file, old) => (New: file, Old: old)).ToList();
         var candidates = pairs.Select(pair => pair.Old).Distinct().ToList();
-        var answers = await Concurrent.SelectAsync(candidates, isGone, ct);
-        var gone = candidates.Where((_, i) => answers[i]).ToHashSet();
+        var areGone = await Concurrent.SelectAsync(candidates, isGone, ct);
+        var gone = candidates.Where((_, i) => areGone[i]).ToHashSet();
         var moved = new HashSet<string>();
         foreach (var (file, old) in pairs.Where(pair => gone.Contains(pair.Old)))
         {

@@ -55,7 +55,7 @@ internal static class StreamSpecReader
             events.Hub, events.Format, events.Columns, events.EventTime, partitionKey,
             tables,
             reader.Read(Own.Query) ?? "",
-            ScoreSpec.Read(reader.Read(Own.Score)),
+            ScoreSpec.Read(reader.Read(Own.Score), isStream: true),
             ReadStart(reader, Own.From),
             ReadWatermark(reader),
             ReadLate(reader),

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Storage;
 
 namespace Pipeline.Training;
@@ -15,4 +16,8 @@ public sealed record DataFile(
 {
     /// <summary>The rows of the file that are deleted; null for none.</summary>
     public DeletionVector? Deletes { get; init; }
+
+    /// <summary>Where its rows start in its one row group; null if it has whole row groups.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal long? Offset { get; init; }
 }

@@ -75,7 +75,8 @@ public sealed record DataIndex(
                 $"Shard {empty.Name} of {shards.Count} is empty: there are {shards.Sum(s => s.Count())} training samples.",
                 federated ? "Use fewer workers." : "Use fewer workers or a smaller options.slices.");
         }
-        if (!spec.Model.IsEstimator && shards.Concat(validation).FirstOrDefault(s => s.Bytes() > Array.MaxLength) is { } large)
+        var loaded = shards.Concat(validation).Where(shard => spec.Data.NeedsStrings || shard.Pieces is [{ BlockSize: 0 }, ..]);
+        if (!spec.Model.IsEstimator && loaded.FirstOrDefault(s => s.Bytes() > Array.MaxLength) is { } large)
         {
             throw new TrainingException(
                 $"Shard {large.Name} has {ByteSize.Format(large.Bytes())} of samples; the limit is {ByteSize.Format(Array.MaxLength)}.",

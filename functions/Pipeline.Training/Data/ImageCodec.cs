@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using SkiaSharp;
 
 namespace Pipeline.Training;
@@ -61,16 +62,14 @@ internal static class ImageCodec
             ? Fit(new RgbaImage(whole.GetPixelSpan(), width, height).Upright(origin), image)
             : whole.GetPixelSpan();
         var step = isGrey ? 1 : 4;
+        CollectionsMarshal.SetCount(pixels, pixels.Count + image.Bytes);
+        var planes = CollectionsMarshal.AsSpan(pixels)[^image.Bytes..];
+        var (length, isLuma) = (image.Width * image.Height, image.Channels == 1 && !isGrey);
         for (var channel = 0; channel < image.Channels; channel++)
         {
-            for (var y = 0; y < image.Height; y++)
-            {
-                for (var x = 0; x < image.Width; x++)
-                {
-                    var pixel = decoded.Slice(((y * image.Width) + x) * step, step);
-                    pixels.Add(image.Channels == 1 && !isGrey ? Luma(pixel) : pixel[channel]);
-                }
-            }
+            var plane = planes.Slice(channel * length, length);
+            for (var i = 0; i < plane.Length; i++)
+                plane[i] = isLuma ? Luma(decoded[(i * step)..]) : decoded[(i * step) + channel];
         }
     }
 

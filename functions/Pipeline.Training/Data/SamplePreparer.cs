@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using System.Text.Json;
 using Pipeline.Jobs;
 using Pipeline.Sql;
@@ -12,30 +11,43 @@ namespace Pipeline.Training;
 /// them as one blob with a range for each shard.</summary>
 public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, TimeProvider time)
 {
+    private const int ChunkBytes = 4 << 20;
+
     /// <summary>Prepares a task's share. Done twice, it writes the same bytes.</summary>
     /// <exception cref="TrainingException">A row cannot be learnt from.</exception>
     public async Task<DataReport> PrepareAsync(TrainingPlan plan, JobRun run, int number, CancellationToken cancellationToken)
     {
         var spec = plan.Spec;
         var task = plan.Tasks[number];
-        var sorted = new Sorted(spec, number);
+        var sorted = new Sorted(spec, number, plan.IsStreamed);
         var reader = new SampleReader(spec.Data, withLabel: true) { Names = sorted.Names };
         long bytes = 0;
         foreach (var file in task.Files)
         {
-            var keys = !task.ForValidation && spec.Strategy.ShardBy is not null ? new List<string>() : null;
             var source = task.ForValidation ? plan.ValidationSource! : plan.Source;
-            var samples = await ReadAsync(source, spec.Data, file, keys, reader, cancellationToken);
-            sorted.Add(samples, keys, file, task.ForValidation);
+            await QueryAsync(source, file, rows => AddAll(rows, file), cancellationToken);
             bytes += file.Bytes;
         }
 
-        using var content = new MemoryStream();
+        using var folder = plan.IsStreamed ? TaskFolder.Create() : null;
+        await using Stream content = folder is null ? new MemoryStream() : File.Create(folder.File("samples"));
         var report = sorted.Write(content, number) with { BytesRead = bytes, Skipped = reader.Skipped };
         content.Position = 0;
         await store.WriteAsync(JobFiles.Container, run.Data(number), content, WriteCondition.None, cancellationToken);
         await store.WriteAsync(JobFiles.Container, run.DataReport(number), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(report, StoredJson.Options)), WriteCondition.None, cancellationToken);
         return report;
+
+        bool AddAll(DbDataReader rows, DataFile file)
+        {
+            var keys = !task.ForValidation && spec.Strategy.ShardBy is not null ? new List<string>() : null;
+            var chunkSize = plan.IsStreamed ? Math.Max(1, ChunkBytes / SampleReader.Empty(spec.Data).Stride) : int.MaxValue;
+            foreach (var samples in reader.ReadChunks(rows, RowNames(spec.Data, file), keys, chunkSize))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                sorted.Add(samples, keys, file, task.ForValidation);
+            }
+            return true;
+        }
     }
 
     /// <summary>Runs a source's query over some row groups.</summary>
@@ -45,6 +57,8 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         using var folder = TaskFolder.Create();
         var slice = new ParquetSlice(DatasetFolders.Container, file.Path, file.ETag, source.Stored(), file.RowGroups) { Deletes = file.Deletes };
         var local = await fetcher.FetchAsync(slice, folder, cancellationToken);
+        if (file.Offset is { } offset)
+            local = local with { Rows = [new RowRange((local.Rows?[0].First ?? 0) + offset, file.Rows)] };
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path }, time);
         session.AddTable(source.ReadSchema(), [local.ToFile(source.PartitionColumns, file.Partition)]);
         session.Confine();
@@ -53,22 +67,21 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         return result;
     }
 
-    // The samples of a file's rows, in their order.
-    private Task<Samples> ReadAsync(
-        SampleSource source, DataSpec data, DataFile file, List<string>? keys, SampleReader reader, CancellationToken ct)
+    // Names a row for messages, by its number among those that were read.
+    private static Func<int, string> RowNames(DataSpec data, DataFile file)
     {
         var row = data.ValidationWhere is not null ? "Row (among those selected for training, or for validation)"
             : data.Where is null ? "Row" : "Row (among those matching data.where)";
         var first = (data.Where ?? data.ValidationWhere) is null ? file.FirstRow : 0;
         var name = $"{DatasetFolders.Container}/{DatasetUploads.ShownName(file.Path)}";
-        return QueryAsync(source, file, rows => reader.Read(rows, i => $"{row} {first + i} of {name}", keys), ct);
+        return i => $"{row} {first + i} of {name}";
     }
 
     /// <summary>Samples on their way to their shards.</summary>
-    private sealed class Sorted(TrainingSpec spec, int task)
+    private sealed class Sorted(TrainingSpec spec, int task, bool isStreamed)
     {
-        private readonly SortedDictionary<string, Samples> _training = new(StringComparer.Ordinal);
-        private readonly SortedDictionary<string, Samples> _validation = new(StringComparer.Ordinal);
+        private readonly SortedDictionary<string, PieceWriter> _training = new(StringComparer.Ordinal);
+        private readonly SortedDictionary<string, PieceWriter> _validation = new(StringComparer.Ordinal);
         private readonly double[] _sums = new double[spec.Data.Features.Count + 1];
         private readonly double[] _squares = new double[spec.Data.Features.Count + 1];
         private readonly double[] _origins = new double[spec.Data.Features.Count + 1];
@@ -78,7 +91,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         private readonly long[] _missing = new long[spec.Data.Features.Count + 1];
         private readonly double[]?[] _ranges = new double[spec.Data.Features.Count + 1][];
         private readonly InferredLabels _labels = new(spec.Data.Label);
-        private readonly ValidationSplit _split = new(spec, task);
+        private readonly ValidationSplit _split = new(spec, task, isStreamed);
         private SeededRandom _sampling = new(SeededRandom.Mix((ulong)spec.Seed, 0x73616d706c65, (ulong)task));
         private long _trained;
         private long _validated;
@@ -192,19 +205,10 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
             _squares[column] += distance * distance;
         }
 
-        private Samples Shard(SortedDictionary<string, Samples> shards, string name) =>
-            shards.TryGetValue(name, out var found) ? found : shards[name] = SampleReader.Empty(spec.Data);
+        private PieceWriter Shard(SortedDictionary<string, PieceWriter> shards, string name) =>
+            shards.TryGetValue(name, out var found) ? found : shards[name] = new PieceWriter(spec.Data, isStreamed);
 
-        private Dictionary<string, DataPiece> Write(Stream content, int number, SortedDictionary<string, Samples> shards)
-        {
-            var pieces = new Dictionary<string, DataPiece>(StringComparer.Ordinal);
-            foreach (var (name, samples) in shards)
-            {
-                var bytes = StoredStrings.Append(samples, spec.Data, Names);
-                pieces[name] = new DataPiece(number, content.Position, bytes.Length, samples.Count, Convert.ToHexStringLower(SHA256.HashData(bytes)));
-                content.Write(bytes);
-            }
-            return pieces;
-        }
+        private Dictionary<string, DataPiece> Write(Stream content, int number, SortedDictionary<string, PieceWriter> shards) =>
+            shards.ToDictionary(shard => shard.Key, shard => shard.Value.Write(content, number, Names), StringComparer.Ordinal);
     }
 }

@@ -25,12 +25,22 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
     /// <param name="where">Names a row, by its number among those read, for messages.</param>
     /// <param name="keys">Takes what rows are shared out by, where the query gives it; null where it does not.</param>
     /// <exception cref="TrainingException">A value is missing, not a number, or out of range.</exception>
-    public Samples Read(DbDataReader reader, Func<int, string> where, List<string>? keys)
+    public Samples Read(DbDataReader reader, Func<int, string> where, List<string>? keys) =>
+        ReadChunks(reader, where, keys, int.MaxValue).First();
+
+    /// <summary>The same in chunks of a maximum size. Each overwrites the one before, and its keys.</summary>
+    public IEnumerable<Samples> ReadChunks(DbDataReader reader, Func<int, string> where, List<string>? keys, int size)
     {
         var samples = Empty(data);
         samples.Strings = Names;
         for (var row = 0; reader.Read(); row++)
         {
+            if (samples.Count == size)
+            {
+                yield return samples;
+                samples.Reset(size);
+                keys?.Clear();
+            }
             if (data.Image is { } image && AddImage(samples, reader, image) is { } fault)
             {
                 Reject(reader, image, where(row), fault);
@@ -39,7 +49,7 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
             var column = Add(samples, reader, row, where);
             keys?.Add(reader.IsDBNull(column) ? "" : reader.GetString(column));
         }
-        return samples;
+        yield return samples;
     }
 
     /// <summary>Reads the next rows, of which those that can be used become samples.</summary>

@@ -52,10 +52,25 @@ internal sealed class Samples(int width, bool isImage)
     public byte[] ToBytes()
     {
         var bytes = new byte[(long)Count * Stride];
+        CopyTo(bytes);
+        return bytes;
+    }
+
+    /// <inheritdoc cref="ToBytes"/>
+    public void CopyTo(Span<byte> bytes)
+    {
         var inputs = isImage ? CollectionsMarshal.AsSpan(Pixels) : MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(Numbers));
         inputs.CopyTo(bytes);
-        MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(Labels)).CopyTo(bytes.AsSpan(inputs.Length));
-        return bytes;
+        MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(Labels)).CopyTo(bytes[inputs.Length..]);
+    }
+
+    /// <summary>Removes all samples, and makes room for a number of others.</summary>
+    public void Reset(int capacity)
+    {
+        Numbers.Clear();
+        Pixels.Clear();
+        Labels.Clear();
+        _ = isImage ? Pixels.EnsureCapacity(capacity * width) : Numbers.EnsureCapacity(capacity * width);
     }
 
     /// <summary>Adds samples from what <see cref="ToBytes"/> gave.</summary>

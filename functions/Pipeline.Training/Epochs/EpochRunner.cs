@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -15,20 +16,23 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
     public async Task<RoundReport> TestAsync(EpochTask task, CancellationToken cancellationToken)
     {
         var (job, meter, run) = (await workspace.OpenAsync(task.At.Run, cancellationToken), new Meter(), task.At.Run);
-        var worker = warm.Take(run, task.At.Worker) ?? new WarmWorker();
+        var worker = warm.Take(task.At) ?? new WarmWorker();
         try
         {
             var replica = await rounds.BringToAsync(job, worker, task.At, task.At.Round, meter, cancellationToken);
             var (low, high) = RoundTask.Slices(task.At.Worker, task.Testers, job.Index.Validation.Count);
+            var writes = new List<Task>();
             for (var part = low; part < high; part++)
             {
-                if (!worker.Validation.TryGetValue(part, out var shard))
-                    worker.Validation[part] = shard = await samples.LoadAsync(job.Plan, run, job.Index.Validation[part], cancellationToken);
-                var predictions = meter.Compute(() => Predict(job, replica, shard, cancellationToken));
-                await state.WriteAsync(run.Predictions(task.Epoch, part), predictions.ToBytes(), cancellationToken);
+                var parts = new List<Predictions>();
+                await foreach (var shard in ValidationAsync(job, worker, part, cancellationToken))
+                    parts.Add(meter.Compute(() => Predict(job, replica, shard, cancellationToken)));
+                var predictions = parts is [var only] ? only : Predictions.Join(parts);
+                writes.Add(state.WriteAsync(run.Predictions(task.Epoch, part), predictions.ToBytes(), cancellationToken));
             }
             if (task.At.Worker == 0)
-                await state.WriteAsync(run.EpochState(task.Epoch), replica.State().ToBytes(), cancellationToken);
+                writes.Add(state.WriteAsync(run.EpochState(task.Epoch), replica.ToCheckpoint(withOptimizer: false), cancellationToken));
+            await Task.WhenAll(writes);
             warm.Return(run, task.At.Worker, worker);
             return meter.Report;
         }
@@ -88,10 +92,8 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
     internal async Task<List<EpochReport>> ReadReportsAsync(TrainingJob job, int last, CancellationToken cancellationToken)
     {
         var numbers = job.Spec.Model.IsEstimator ? await ReportedAsync(job.Run, cancellationToken) : Enumerable.Range(1, last);
-        var reports = new List<EpochReport>();
-        foreach (var epoch in numbers.Where(epoch => epoch <= last))
-            reports.Add(await ReadReportAsync(job.Run, epoch, cancellationToken));
-        return reports;
+        var wanted = numbers.Where(epoch => epoch <= last).ToList();
+        return [.. await Concurrent.SelectAsync(wanted, epoch => ReadReportAsync(job.Run, epoch, cancellationToken), cancellationToken)];
     }
 
     /// <summary>The report of an epoch.</summary>
@@ -119,13 +121,10 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
     /// <summary>All predictions of an epoch, in the order of the validation data.</summary>
     internal async Task<Predictions> ReadPredictionsAsync(TrainingJob job, int epoch, CancellationToken cancellationToken)
     {
-        var parts = new List<Predictions>();
-        var count = job.Spec.Model.IsEstimator ? 1 : job.Index.Validation.Count;
-        for (var part = 0; part < count; part++)
-        {
-            parts.Add(Predictions.FromBytes(await store.ReadAllAsync(JobFiles.Container, job.Run.Predictions(epoch, part), cancellationToken)));
-        }
-        return Predictions.Join(parts);
+        var parts = Enumerable.Range(0, job.Spec.Model.IsEstimator ? 1 : job.Index.Validation.Count);
+        var files = await Task.WhenAll(
+            parts.Select(part => store.ReadAllAsync(JobFiles.Container, job.Run.Predictions(epoch, part), cancellationToken)));
+        return Predictions.Join(Array.ConvertAll(files, Predictions.FromBytes));
     }
 
     /// <summary>What a network says of samples, with its loss.</summary>
@@ -142,12 +141,22 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
         return Predictions.Of(job.Spec.Loss, job.Spec.Outputs(), [.. targets], [.. values], job.Index.Scaling, loss);
     }
 
-    private async Task RemoveAsync(TrainingJob job, int epoch, CancellationToken cancellationToken)
+    private async IAsyncEnumerable<Samples> ValidationAsync(
+        TrainingJob job, WarmWorker worker, int part, [EnumeratorCancellation] CancellationToken ct)
     {
-        await state.DeleteAsync(job.Run.EpochState(epoch), cancellationToken);
-        for (var part = 0; part < job.Index.Validation.Count; part++)
-            await state.DeleteAsync(job.Run.Predictions(epoch, part), cancellationToken);
+        if (job.Plan.IsStreamed)
+        {
+            foreach (var piece in job.Index.Validation[part].Pieces)
+                yield return await samples.LoadAsync(job, piece, ct);
+            yield break;
+        }
+        if (!worker.Validation.ContainsKey(part))
+            worker.Validation[part] = await samples.LoadAsync(job.Plan, job.Run, job.Index.Validation[part], ct);
+        yield return worker.Validation[part];
     }
+
+    private Task RemoveAsync(TrainingJob job, int epoch, CancellationToken ct) => Task.WhenAll(job.Index.Validation
+        .Select((_, part) => job.Run.Predictions(epoch, part)).Append(job.Run.EpochState(epoch)).Select(one => state.DeleteAsync(one, ct)));
 
     private static TrainingException Diverged(TrainingJob job, int epoch, string what) => new(
         $"Training diverged: epoch {epoch} has {what}.",

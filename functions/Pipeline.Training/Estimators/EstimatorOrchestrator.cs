@@ -11,6 +11,8 @@ namespace Pipeline.Training;
 internal sealed class EstimatorOrchestrator(
     TaskOrchestrationContext context, JobSlots slots, TrainingProgress progress, TrainingCursor? best)
 {
+    private const int MaxAttempts = 5;
+
     private readonly List<(TrainingCursor At, Task<EpochOutcome> Outcome)> _running = [];
 
     /// <summary>The one with the better validation score; of equal ones the first, which is the simpler.</summary>
@@ -22,7 +24,9 @@ internal sealed class EstimatorOrchestrator(
         return sign * second.Last!.BestValue > sign * first.Last!.BestValue ? second : first;
     }
 
-    public void Start(TrainingCursor at) => _running.Add((at, slots.RunAsync(_running.Count + 1, () => TrainAsync(at))));
+    public void Start(TrainingCursor at) => _running.Add(
+        (at, at.Shape.Transport is not null ? TrainTogetherAsync(at)
+            : slots.RunAsync(_running.Count + 1, () => TrainAsync(at, at.Task(0)))));
 
     /// <summary>Fails the job if a task has returned an error.</summary>
     public void ThrowIfFailed()
@@ -48,12 +52,45 @@ internal sealed class EstimatorOrchestrator(
         return best;
     }
 
-    private async Task<EpochOutcome> TrainAsync(TrainingCursor at)
+    // LightGBM has no checkpoints, so workers that lose each other start again.
+    private async Task<EpochOutcome> TrainTogetherAsync(TrainingCursor at)
+    {
+        var transport = at.Shape.Transport!;
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            await slots.ReserveAsync(at.Workers, PeerPolling.TaskDuration.TotalSeconds);
+            var task = at.Task(0) with { Rounds = int.MaxValue, IsDistributed = true, Transport = transport.Current, Attempt = attempt };
+            var outcomes = await Task.WhenAll(Enumerable.Range(0, at.Workers).Select(i => PlaceAsync(at, task with { Worker = i })));
+            if (outcomes[0].Report is not null)
+                return outcomes[0];
+            if (Array.Find(outcomes, outcome => outcome.Error is not null) is { } failed)
+                return failed;
+            if (outcomes.Max(outcome => outcome.Disconnection) is { } reason)
+                transport = transport.AfterFailure(reason);
+        }
+        return new EpochOutcome(null, new JobError(
+            $"In {MaxAttempts} attempts, the {at.Workers} workers did not all run to the end together.", "train",
+            Advice: "Each needs an instance to itself. Add instances, or train on a random sample with data.sample."));
+    }
+
+    private async Task<EpochOutcome> PlaceAsync(TrainingCursor at, RoundTask task)
+    {
+        var deadline = context.CurrentUtcDateTime + PeerPolling.StartTimeout;
+        var outcome = await TrainAsync(at, task);
+        while (outcome.IsDeclined && context.CurrentUtcDateTime < deadline)
+        {
+            await context.CreateTimer(TimeSpan.FromSeconds(1), CancellationToken.None);
+            outcome = await TrainAsync(at, task);
+        }
+        return outcome;
+    }
+
+    private async Task<EpochOutcome> TrainAsync(TrainingCursor at, RoundTask task)
     {
         try
         {
             return await context.CallActivityAsync<EpochOutcome>(
-                nameof(EstimatorActivities.TrainEstimator), at.Task(0), JobOrchestration.Retries);
+                nameof(EstimatorActivities.TrainEstimator), task, JobOrchestration.Retries);
         }
         catch (TaskFailedException e)
         {

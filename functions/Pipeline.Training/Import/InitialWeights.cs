@@ -40,17 +40,20 @@ internal static partial class InitialWeights
             throw new TrainingException($"'{path}' has changed since the job started.", "Submit the job again.");
         try
         {
-            Copy(SafeTensors.Read(file), job.Network, state);
+            Copy(SafeTensors.Read(file), job.Network, state, needsNames: job.Spec.Model.Architecture is not null);
             return state;
         }
         catch (InvalidDataException e)
         {
-            throw new TrainingException($"{path}: {e.Message}", "Use the layers and features that these weights were trained with.");
+            throw new TrainingException($"{path}: {e.Message}", job.Spec.Model.Architecture is { } name
+                ? $"Use the state_dict of torchvision's {name}, saved with safetensors.torch.save_file."
+                : "Use the layers and features that these weights were trained with.");
         }
     }
 
     // Each layer takes the module of its own name, or else the first unused one with the same shapes. Only the last layer may have none.
-    private static void Copy(IReadOnlyDictionary<string, (long[] Shape, float[] Values)> tensors, Network network, TrainState state)
+    private static void Copy(
+        IReadOnlyDictionary<string, (long[] Shape, float[] Values)> tensors, Network network, TrainState state, bool needsNames)
     {
         // A module without a name, such as a bare nn.Linear, has tensors without a dot.
         tensors = tensors.DistinctBy(t => t.Key.TrimStart('.'))
@@ -62,7 +65,8 @@ internal static partial class InitialWeights
         var hasNewHead = false;
         foreach (var layer in layers)
         {
-            var module = unused.OrderBy(name => name != layer.Key).FirstOrDefault(name => layer.All(t =>
+            var candidates = unused.Where(name => !needsNames || name == layer.Key);
+            var module = candidates.OrderBy(name => name != layer.Key).FirstOrDefault(name => layer.All(t =>
                 tensors.TryGetValue(name + Parameter(t.Slot.Name), out var found) && found.Shape.SequenceEqual(t.Slot.Shape)));
             if (module is null)
             {

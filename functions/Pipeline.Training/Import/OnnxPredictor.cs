@@ -39,6 +39,9 @@ internal sealed class OnnxPredictor : IDisposable
         }
     }
 
+    /// <summary>Whether its predictions have the output of the graph as it is.</summary>
+    public bool HasRawOutputs => _graph.HasLogits && _graph.Scores.Width == _classCount;
+
     /// <summary>Predicts all samples. One that the model fails on, such as an unknown category, gets no prediction.</summary>
     /// <exception cref="TrainingException">The output does not have the expected shape.</exception>
     public Predictions Predict(Samples samples, CancellationToken ct)

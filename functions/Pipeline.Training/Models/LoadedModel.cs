@@ -13,6 +13,9 @@ internal sealed record LoadedModel(ModelDocument Document, string ETag, Predicto
     /// <summary>Its trees or its linear model; null for other models.</summary>
     public Estimator? Estimator { get; init; }
 
+    /// <summary>The number of <see cref="BackboneFeatures"/> that it outputs instead of predictions; 0 if it predicts.</summary>
+    public int FeatureCount { get; init; }
+
     /// <summary>A reader of the rows to predict.</summary>
     public SampleReader CreateReader() =>
         new(Document.Data, withLabel: false) { Names = Imported is not null || Document.Data.NeedsStrings ? [] : null };

@@ -19,6 +19,11 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
     public async Task<PublishedModel> PublishAsync(JobRun run, int last, CancellationToken cancellationToken)
     {
         var job = await workspace.OpenAsync(run, cancellationToken);
+        if (job.OptionalNetwork is { IsLarge: true } large)
+        {
+            warm.Clear(run.Whole);
+            LargeArrays.MakeRoom(large);
+        }
         var reports = await epochs.ReadReportsAsync(job, last, cancellationToken);
         var chosen = job.Spec.Stopping is null ? reports[^1] : reports.Single(report => report.Epoch == reports[^1].Best);
         using var trained = await TrainedModel.ReadAsync(job, chosen.Epoch, state, cancellationToken);
@@ -37,6 +42,8 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
 
         var folder = ModelFiles.Folder(document.Name, version);
         await WriteAsync(ModelFiles.Container, folder + document.WeightsFile, trained.ToWeights(document), cancellationToken);
+        if (job.OptionalNetwork is { IsLarge: true })
+            LargeArrays.Collect();
         var onnx = trained.ToOnnx(document);
         var hasOnnx = onnx is not null;
         if (hasOnnx)
@@ -45,17 +52,19 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
             new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)) { Scores = assessment.Scores }, job, predictions,
             [.. LabelGuard.Warnings(job.Spec, earlier), .. assessment.Warnings]);
         metrics = metrics with { Importance = assessment.Importance, Settings = ModelSettings.Chosen(document, trained) };
-        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken);
-        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(
-            ModelCard.Write(job, trained, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
-        var artifacts = new List<string>();
+        List<Task> writes = [WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken)];
+        writes.Add(WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(
+            ModelCard.Write(job, trained, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken));
+        var ofResult = JobFiles.Result(run.JobId);
+        var artifacts = images.Select(image => $"{JobFiles.Results}/{ofResult}{image.Name}").ToList();
         foreach (var (name, png) in images)
         {
-            await WriteAsync(ModelFiles.Container, folder + name, png, cancellationToken);
-            await WriteAsync(JobFiles.Results, JobFiles.Result(run.JobId) + name, png, cancellationToken);
-            artifacts.Add($"{JobFiles.Results}/{JobFiles.Result(run.JobId)}{name}");
+            writes.Add(WriteAsync(ModelFiles.Container, folder + name, png, cancellationToken));
+            writes.Add(WriteAsync(JobFiles.Results, ofResult + name, png, cancellationToken));
         }
-        var (columns, path, rows, bytes) = await results.WriteAsync(job, reports, cancellationToken);
+        var result = results.WriteAsync(job, reports, cancellationToken);
+        await Task.WhenAll([.. writes, result]);
+        var (columns, path, rows, bytes) = await result;
         // The document is the last: a folder with it is a whole model.
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Document, Json(document), cancellationToken);
         artifacts.InsertRange(0, from file in hasOnnx ? [ModelFiles.Card, ModelFiles.Onnx] : new[] { ModelFiles.Card } select $"{ModelFiles.Container}/{folder}{file}");

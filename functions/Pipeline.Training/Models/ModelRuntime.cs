@@ -81,8 +81,10 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
         if (model.Estimator is { } estimator)
             return estimator.Predict(samples, cancellationToken);
         var document = model.Document;
-        var values = model.Predictor!.Predict(new BatchMaker(document.Data, document.Scaling), samples, cancellationToken)
-            .SelectMany(batch => batch.Outputs);
+        var batches = new BatchMaker(document.Data, document.Scaling);
+        if (model.FeatureCount > 0)
+            return new(model.FeatureCount, new float[samples.Count], model.Predictor!.Features(batches, samples, cancellationToken), 0);
+        var values = model.Predictor!.Predict(batches, samples, cancellationToken).SelectMany(batch => batch.Outputs);
         return Predictions.Of(document.Loss, document.Outputs, new float[samples.Count], [.. values], document.Scaling, 0);
     }
 

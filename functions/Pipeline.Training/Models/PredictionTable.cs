@@ -55,9 +55,15 @@ internal sealed class PredictionTable
         Columns.AddRange(_classes.Select(i => new ColumnSchema($"{prefix}probability_{label.Classes[i]}", "DOUBLE")));
         if (_explains)
             Columns.Add(new ColumnSchema($"{prefix}explanation", "VARCHAR"));
+        if (model.FeatureCount > 0)
+            Columns = [.. Enumerable.Range(0, model.FeatureCount).Select(i => new ColumnSchema($"{prefix}feature_{i}", "FLOAT"))];
+        Dropped = options.DropInputs ? [.. document.Columns.Select(input => input.Name)] : null;
     }
 
     public List<ColumnSchema> Columns { get; }
+
+    /// <inheritdoc cref="IRowScorer.Dropped"/>
+    public IReadOnlyList<string>? Dropped { get; }
 
     public void Create(DuckDbSession session) =>
         session.Execute($"CREATE OR REPLACE TABLE {Name} ({string.Join(", ", Columns.Select(c => $"{SqlText.Name(c.Name)} {c.Type}"))})");
@@ -88,6 +94,12 @@ internal sealed class PredictionTable
 
     private void AppendPrediction(IDuckDBAppenderRow row, Predictions predictions, int sample)
     {
+        if (_model.FeatureCount > 0)
+        {
+            foreach (var feature in predictions.Of(sample))
+                row.AppendValue(feature);
+            return;
+        }
         if (!_model.Document.Classifies())
         {
             row.AppendValue(predictions.QuantityOf(sample));

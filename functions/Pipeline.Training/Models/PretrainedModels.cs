@@ -31,7 +31,7 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
             Data = spec.Data with { Features = Features(spec.Data, document, from), Image = Image(spec.Data.Image, document) },
         };
         var (own, theirs) = (programs.Build(spec.Model, spec.Data.InputShape(), spec.Outputs()), document.BuildNetwork(programs));
-        var last = document.Model.Program is null ? DataIndex.Name(head) : OwnerOf(own.Weights[^1]);
+        var last = document.Model is { Program: null, Architecture: null } ? DataIndex.Name(head) : OwnerOf(own.Weights[^1]);
         if (own.Weights.Zip(theirs.Weights).FirstOrDefault(pair => OwnerOf(pair.First) != last && !pair.First.Shape.SequenceEqual(pair.Second.Shape)) is { First: { } slot, Second: { } other })
         {
             throw new SpecException("/model/from", $"Model '{from}' was trained on {Show(document.Data.InputShape())}, but this data has {Show(spec.Data.InputShape())}: "

@@ -32,6 +32,9 @@ internal sealed class RowScorer : IRowScorer
     public IReadOnlyList<ColumnSchema> Columns => _table.Columns;
 
     /// <inheritdoc/>
+    public IReadOnlyList<string>? Dropped => _table.Dropped;
+
+    /// <inheritdoc/>
     public long RowsOutsideRange => Interlocked.Read(ref _outsideRange);
 
     /// <inheritdoc/>

@@ -24,6 +24,8 @@ internal sealed class RowScorers(ModelRuntime runtime, TimeProvider time) : IRow
         var document = loaded.Document;
         if (document.Profile is null && score.Options is not { OnDrift: ScoreOptions.Warn, DriftTolerance: DriftCounts.DefaultTolerance })
             throw new SpecException("/onDrift", FeatureProfile.Unavailable(document, "drift cannot be checked"));
+        if (score.Options.Features)
+            loaded = BackboneFeatures.Select(loaded, score.Options);
         var table = new PredictionTable(loaded, score.As, score.Options);
         var faults = document.Columns.Select(needed => FaultOf(needed, document, columns)).OfType<string>().Select(fault => new SpecFault("", fault)).ToList();
         if (table.Columns.Find(m => columns.Any(c => Same(c.Name, m.Name))) is { } clash)

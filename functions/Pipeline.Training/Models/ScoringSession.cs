@@ -60,8 +60,11 @@ internal sealed class ScoringSession : IDisposable
     public async Task ScoreAsync(string file, PredictionTable table, string target, string compression, CancellationToken ct)
     {
         await PredictAsync(file, () => table.Create(_session), batch => table.Append(_said, batch, ct), ct);
-        var sql = $"SELECT * FROM {Rows} POSITIONAL JOIN {PredictionTable.Name}";
-        await _session.WriteResultAsync(sql, [.. Columns, .. table.Columns], _scored, compression, [], ct);
+        var kept = Columns.Zip(ParquetCarrier.WithStoredNames(Columns))
+            .Where(column => table.Dropped?.Contains(column.First.Name, StringComparer.OrdinalIgnoreCase) != true).ToList();
+        var list = string.Concat(kept.Select(column => $"{Rows}.{SqlText.Name(column.Second.Name)}, "));
+        var sql = $"SELECT {list}{PredictionTable.Name}.* FROM {Rows} POSITIONAL JOIN {PredictionTable.Name}";
+        await _session.WriteResultAsync(sql, [.. kept.Select(column => column.First), .. table.Columns], _scored, compression, [], ct);
         PortableFile.Replace(_scored, target);
         PortableFile.Delete(_rows);
     }

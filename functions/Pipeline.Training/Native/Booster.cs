@@ -2,32 +2,23 @@ using System.Runtime.InteropServices;
 
 namespace Pipeline.Training;
 
-/// <summary>A LightGBM model in training, with its datasets, through LightGBM's C API.</summary>
+/// <summary>A LightGBM model in training, through LightGBM's C API.</summary>
 internal sealed partial class Booster : IDisposable
 {
-    private const int Float32 = 0;
-    private const int Float64 = 1;
-    private const int Int32 = 2;
     private const int TrainingData = 0;
     private const int ValidationData = 1;
 
-    private readonly List<nint> _datasets = [];
     private nint _handle;
 
     /// <param name="parameters">LightGBM's parameters, as <c>key=value</c> with spaces between. They must select a single metric.</param>
-    /// <param name="training">The training rows.</param>
-    /// <param name="weights">Their weights; null for equal ones.</param>
-    /// <param name="validation">The validation rows.</param>
-    public Booster(string parameters, LabelledRows training, float[]? weights, LabelledRows validation)
+    /// <param name="training">The training rows, which must outlive it.</param>
+    /// <param name="validation">The validation rows, likewise.</param>
+    public Booster(string parameters, LightGbmDataset training, LightGbmDataset validation)
     {
-        LightGbmLibrary.EnsureLoaded();
         try
         {
-            var dataset = CreateDataset(training, parameters, reference: 0);
-            if (weights is not null)
-                Check(LGBM_DatasetSetField(dataset, "weight", weights, weights.Length, Float32));
-            Check(LGBM_BoosterCreate(dataset, parameters, out _handle));
-            Check(LGBM_BoosterAddValidData(_handle, CreateDataset(validation, parameters, dataset)));
+            LightGbmNetwork.Run(() => Check(LGBM_BoosterCreate(training.Handle, parameters, out _handle)));
+            Check(LGBM_BoosterAddValidData(_handle, validation.Handle));
         }
         catch
         {
@@ -36,7 +27,7 @@ internal sealed partial class Booster : IDisposable
         }
     }
 
-    public void AddRound() => Check(LGBM_BoosterUpdateOneIter(_handle, out _));
+    public void AddRound() => LightGbmNetwork.Run(() => Check(LGBM_BoosterUpdateOneIter(_handle, out _)));
 
     /// <summary>The rounds in the model. LightGBM drops those that find no split.</summary>
     public int StoredRounds()
@@ -73,22 +64,10 @@ internal sealed partial class Booster : IDisposable
     {
         _ = LGBM_BoosterFree(_handle);
         _handle = 0;
-        _datasets.ForEach(dataset => _ = LGBM_DatasetFree(dataset));
-        _datasets.Clear();
     }
 
-    private nint CreateDataset(LabelledRows rows, string parameters, nint reference)
-    {
-        var inputs = rows.Inputs;
-        Check(LGBM_DatasetCreateFromCSR(
-            inputs.RowStarts, Int32, inputs.Columns, inputs.Values, Float64, inputs.RowStarts.Length, inputs.Values.Length, rows.Width,
-            parameters, reference, out var dataset));
-        _datasets.Add(dataset);
-        Check(LGBM_DatasetSetField(dataset, "label", rows.Targets, rows.Targets.Length, Float32));
-        return dataset;
-    }
-
-    private static void Check(int status)
+    /// <exception cref="TrainingException">A call to LightGBM on this thread has returned a failure.</exception>
+    public static void Check(int status)
     {
         if (status == 0)
             return;
@@ -98,17 +77,6 @@ internal sealed partial class Booster : IDisposable
 
     [LibraryImport(LightGbmLibrary.Name)]
     private static partial nint LGBM_GetLastError();
-
-    [LibraryImport(LightGbmLibrary.Name, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int LGBM_DatasetCreateFromCSR(
-        ReadOnlySpan<int> rowStarts, int rowStartType, ReadOnlySpan<int> columns, ReadOnlySpan<double> values, int valueType,
-        long rowStartCount, long valueCount, long columnCount, string parameters, nint reference, out nint dataset);
-
-    [LibraryImport(LightGbmLibrary.Name, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int LGBM_DatasetSetField(nint dataset, string field, ReadOnlySpan<float> values, int count, int type);
-
-    [LibraryImport(LightGbmLibrary.Name)]
-    private static partial int LGBM_DatasetFree(nint dataset);
 
     [LibraryImport(LightGbmLibrary.Name, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int LGBM_BoosterCreate(nint dataset, string parameters, out nint booster);

@@ -13,6 +13,8 @@ internal static partial class NativeHeap
     private const int LargeBlock = 32 * 1024 * 1024;
     private const int Kept = 1024 * 1024 * 1024;
 
+    private static bool s_keeps;
+
     /// <summary>Keeps freed memory from now on, where the C library can be told so.</summary>
     public static void KeepFreedMemory()
     {
@@ -20,12 +22,24 @@ internal static partial class NativeHeap
         {
             _ = Tune(MmapThreshold, LargeBlock);
             _ = Tune(TrimThreshold, Kept);
+            s_keeps = true;
         }
         catch (EntryPointNotFoundException)
         {
             // Not glibc: another allocator, with other habits.
         }
     }
+
+    /// <summary>Returns the freed memory to the system.</summary>
+    public static void Trim()
+    {
+        if (s_keeps)
+            _ = Trim(0);
+    }
+
+    [LibraryImport("libc", EntryPoint = "malloc_trim")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Trim(nuint padding);
 
     [LibraryImport("libc", EntryPoint = "mallopt")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

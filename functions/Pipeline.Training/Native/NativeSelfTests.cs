@@ -43,7 +43,9 @@ internal static class NativeSelfTests
             rows.Inputs.Add(0, target);
             rows.Inputs.EndRow();
         }
-        using var booster = new Booster("objective=regression learning_rate=1 num_threads=1 verbosity=-1", rows, null, rows);
+        const string Parameters = "objective=regression learning_rate=1 num_threads=1 verbosity=-1";
+        using var dataset = LightGbmDataset.Of(rows, Parameters);
+        using var booster = new Booster(Parameters, dataset, dataset);
         booster.AddRound();
         return booster.TrainLoss() < 1e-6 ? "trained a tiny tree" : throw new InvalidOperationException("a tiny tree learned nothing");
     }

@@ -26,12 +26,16 @@ internal sealed class ConvolutionLayer(string name, int weight, int? bias, Layer
             (input, weights) = (WithZeros(input, 1), WithZeros(weights, 1));
         if (spec.Filters == 1)
             (weights, biases) = (WithZeros(weights, 0), biases is null ? null : WithZeros(biases, 0));
-        var output = conv2d(input, weights, biases, strides: [spec.Stride, spec.Stride], padding: [spec.Padding, spec.Padding]);
+        // PyTorch would reorder the weights for the forward pass, and again for the backward one.
+        if (pass.Training && spec.Name is not null)
+            weights = weights.permute(0, 2, 3, 1).contiguous().permute(0, 3, 1, 2);
+        var output = conv2d(
+            input, weights, biases, strides: [spec.Stride, spec.Stride], padding: [spec.Padding, spec.Padding], groups: spec.Groups ?? 1);
         return spec.Filters == 1 ? output.narrow(1, 0, 1) : output;
     }
 
     public override string Write(OnnxGraph graph, string input) => graph.Add(
-        "Conv", [input, graph.Weight(weight), .. graph.Weights(bias)],
+        "Conv", [input, graph.Weight(weight), .. graph.Weights(bias)], ("group", spec.Groups ?? 1),
         ("kernel_shape", new[] { spec.Kernel, spec.Kernel }), ("strides", new[] { spec.Stride, spec.Stride }), ("pads", new[] { spec.Padding, spec.Padding, spec.Padding, spec.Padding }));
 
     private static Tensor WithZeros(Tensor tensor, long dimension) => cat([tensor, zeros_like(tensor)], dimension);
@@ -48,14 +52,23 @@ internal sealed class ConvolutionLayer(string name, int weight, int? bias, Layer
 /// <summary>The greatest or the mean value of each window.</summary>
 internal sealed class PoolingLayer(string name, LayerSpec spec) : Layer(name)
 {
-    public bool IsMax2x2 => spec is { Type: "max-pool", Kernel: 2, Stride: 2 };
+    public bool IsMax2x2 => spec is { Type: "max-pool", Kernel: 2, Stride: 2, Padding: 0 };
 
     public override Tensor Forward(Tensor input, Pass pass) => spec.Type == "max-pool"
-        ? max_pool2d(input, [spec.Kernel, spec.Kernel], [spec.Stride, spec.Stride])
-        : avg_pool2d(input, [spec.Kernel, spec.Kernel], [spec.Stride, spec.Stride]);
+        ? max_pool2d(input, [spec.Kernel, spec.Kernel], [spec.Stride, spec.Stride], [spec.Padding, spec.Padding])
+        : avg_pool2d(input, [spec.Kernel, spec.Kernel], [spec.Stride, spec.Stride], [spec.Padding, spec.Padding]);
 
-    public override string Write(OnnxGraph graph, string input) => graph.Add(
-        spec.Type == "max-pool" ? "MaxPool" : "AveragePool", [input], ("kernel_shape", new[] { spec.Kernel, spec.Kernel }), ("strides", new[] { spec.Stride, spec.Stride }));
+    public override string Write(OnnxGraph graph, string input)
+    {
+        (string, object)[] window =
+        [
+            ("kernel_shape", new[] { spec.Kernel, spec.Kernel }), ("strides", new[] { spec.Stride, spec.Stride }),
+            ("pads", new[] { spec.Padding, spec.Padding, spec.Padding, spec.Padding }),
+        ];
+        return spec.Type == "max-pool"
+            ? graph.Add("MaxPool", [input], window)
+            : graph.Add("AveragePool", [input], [.. window, ("count_include_pad", 1)]);
+    }
 }
 
 /// <summary>A layer without weights that looks at each sample by itself.</summary>
@@ -130,14 +143,19 @@ internal sealed class DropoutLayer(string name, double rate) : Layer(name)
 }
 
 /// <summary>Adds what its layers make of the input to the input itself, which is projected where shapes differ.</summary>
-internal sealed class ResidualLayer(string name, IReadOnlyList<Layer> layers, Layer? projection) : Layer(name)
+internal sealed class ResidualLayer(string name, IReadOnlyList<Layer> layers, IReadOnlyList<Layer> shortcut) : Layer(name)
 {
     public override Tensor Forward(Tensor input, Pass pass)
     {
-        var output = layers.Aggregate(input, (x, layer) => layer.Forward(x, pass));
-        return output.add(projection is null ? input : projection.Forward(input, pass), Scalars.One);
+        using var scope = NewDisposeScope();
+        var sum = Run(layers).add(Run(shortcut), Scalars.One);
+        // What autograd still needs stays alive without its handle.
+        scope.MoveToOuter(pass.Statistics.Values.Where(scope.Contains).Append<IDisposable>(sum).ToArray());
+        return sum;
+
+        Tensor Run(IReadOnlyList<Layer> branch) => branch.Aggregate(input, (x, layer) => layer.Forward(x, pass));
     }
 
     public override string Write(OnnxGraph graph, string input) =>
-        graph.Add("Add", [layers.Aggregate(input, (x, layer) => layer.Write(graph, x)), projection?.Write(graph, input) ?? input]);
+        graph.Add("Add", [.. new[] { layers, shortcut }.Select(branch => branch.Aggregate(input, (x, layer) => layer.Write(graph, x)))]);
 }

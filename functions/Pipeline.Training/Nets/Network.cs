@@ -13,6 +13,7 @@ internal sealed class Network
         _layers = layers;
         Frozen = frozen;
         (Weights, Buffers, Description) = (weights, buffers, description);
+        (WeightCount, BufferCount) = (weights.Sum(w => w.Length), buffers.Sum(b => b.Length));
         ConvolutionCount = weights.Count(w => w.Shape.Count == 4);
     }
 
@@ -24,6 +25,15 @@ internal sealed class Network
 
     /// <summary>Makes the first weights of a seed; null where they follow from <see cref="Weights"/>.</summary>
     public Func<long, float[]>? Start { get; init; }
+
+    /// <summary>The values that its layers output for one sample; 0 if that is unknown.</summary>
+    public long ActivationCount { get; init; }
+
+    /// <summary>The inputs of its last layer, if that is linear and follows others; otherwise 0.</summary>
+    public int FeatureCount { get; init; }
+
+    /// <summary>Whether its gradients or its activations take so much memory that each copy counts.</summary>
+    public bool IsLarge => Math.Max(WeightCount, ActivationCount) >= 1_000_000;
 
     /// <summary>What is learnt.</summary>
     public IReadOnlyList<TensorSlot> Weights { get; }
@@ -38,25 +48,34 @@ internal sealed class Network
     public FrozenLayers Frozen { get; }
 
     /// <summary>How many weights it has.</summary>
-    public int WeightCount => Weights.Sum(w => w.Length);
+    public int WeightCount { get; }
 
     /// <summary>How many of its layers are convolutions.</summary>
     public int ConvolutionCount { get; }
 
     /// <summary>How many values its buffers have.</summary>
-    public int BufferCount => Buffers.Sum(b => b.Length);
+    public int BufferCount { get; }
+
+    /// <summary>The size of the weights and buffers that are not frozen.</summary>
+    public long TrainableBytes => (long)sizeof(float) * (WeightCount - Frozen.Weights + BufferCount - Frozen.Buffers);
 
     /// <summary>What it makes of samples.</summary>
-    public Tensor Forward(Tensor input, Pass pass)
+    public Tensor Forward(Tensor input, Pass pass) => Forward(input, pass, _layers.Count);
+
+    /// <summary>The inputs of its last layer.</summary>
+    public Tensor Features(Tensor input, Pass pass) => Forward(input, pass, _layers.Count - 1);
+
+    private Tensor Forward(Tensor input, Pass pass, int layers)
     {
         var asTheyAre = pass with { Training = false };
         input = Embedding?.Forward(input, pass) ?? input;
-        foreach (var (index, layer) in _layers.Index())
+        foreach (var (index, layer) in _layers.Take(layers).Index())
         {
             var current = index < Frozen.Layers ? asTheyAre : pass;
-            input = layer is PoolingLayer { IsMax2x2: true } && MaxPool2x2.Supports(input)
+            var output = layer is PoolingLayer { IsMax2x2: true } && MaxPool2x2.Supports(input)
                 ? current.Pool(input)
                 : layer.Forward(input, current);
+            input = index > 0 ? current.Replace(input, output) : output;
         }
         return input;
     }

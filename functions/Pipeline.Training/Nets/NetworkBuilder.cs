@@ -15,7 +15,9 @@ internal sealed class NetworkBuilder
     private readonly List<TensorSlot> _weights = [];
     private readonly List<TensorSlot> _buffers = [];
     private readonly List<string> _description = [];
+    private readonly List<FrozenLayers> _prefixes = [];
     private readonly int _outputs;
+    private long _activations;
 
     private NetworkBuilder(int outputs) => _outputs = outputs;
 
@@ -40,6 +42,8 @@ internal sealed class NetworkBuilder
         {
             Program = program,
             Embedding = embedding,
+            ActivationCount = builder._activations,
+            FeatureCount = model.Layers is [_, .., { Type: "linear" }] ? (int)builder._weights.Last(w => w.Shape.Count == 2).Shape[1] : 0,
         };
     }
 
@@ -55,12 +59,14 @@ internal sealed class NetworkBuilder
         return (new EmbeddingLayer(input[0], tables), shape);
     }
 
-    // Tensors are in the order of the layers, and named by their numbers.
     private FrozenLayers Frozen(int layers)
     {
-        return new FrozenLayers(layers, _weights.TakeWhile(IsFrozen).Count(), _weights.TakeWhile(IsFrozen).Sum(s => s.Length), _buffers.TakeWhile(IsFrozen).Sum(s => s.Length));
-
-        bool IsFrozen(TensorSlot slot) => slot.Layer() < layers;
+        if (layers == 0)
+            return new FrozenLayers(0, 0, 0, 0);
+        var max = _prefixes.Count(prefix => prefix.Tensors < _weights.Count);
+        return layers <= max
+            ? _prefixes[layers - 1]
+            : throw new SpecException("/model/freeze", $"No weights would be left to train. At most {max} layers can be frozen.");
     }
 
     private (List<Layer> Layers, IReadOnlyList<int> Shape) Sequence(IReadOnlyList<LayerSpec> specs, IReadOnlyList<int> shape, string pointer, string prefix)
@@ -72,7 +78,7 @@ internal sealed class NetworkBuilder
             var line = _description.Count;
             _description.Add("");
             var before = _weights.Sum(w => (long)w.Length);
-            var (layer, output) = Build(spec, shape, $"{pointer}/{index}", name);
+            var (layer, output) = Build(spec, shape, $"{pointer}/{index}", spec.Name ?? name);
             if (output.Aggregate(1L, (a, b) => a * b) is var values && values > MostValues)
                 throw Misfit($"{pointer}/{index}", name, spec, $"outputs {Show(output)} = {values:N0} values per sample; "
                     + $"the limit is {MostValues:N0}. Use fewer filters, or larger strides before it.");
@@ -81,7 +87,15 @@ internal sealed class NetworkBuilder
             // The greatest of values cut off at zero is their greatest, cut off at zero: the same bits, gradients too. Behind the pooling there
             // are far fewer values, and a network of convolutions learns a fifth faster.
             var swaps = spec.Type == "max-pool" && index > 0 && specs[index - 1].Type == "relu";
+            // Neither of these needs its own output for its gradient.
+            if (spec.Type == "relu" && layers is [.., BatchNormLayer or ResidualLayer]
+                && specs.ElementAtOrDefault(index + 1)?.Type != "max-pool")
+                layer = new FunctionLayer(layer.Name, x => x.relu_(), layer.Write);
+            else
+                _activations += values;
             layers.Insert(swaps ? layers.Count - 1 : layers.Count, layer);
+            if (prefix.Length == 0)
+                _prefixes.Add(new FrozenLayers(index + 1, _weights.Count, _weights.Sum(w => w.Length), _buffers.Sum(b => b.Length)));
             shape = output;
         }
         return (layers, shape);
@@ -129,8 +143,9 @@ internal sealed class NetworkBuilder
     private (Layer Layer, IReadOnlyList<int> Shape) Convolution(LayerSpec spec, IReadOnlyList<int> shape, string pointer, string name)
     {
         var output = Window(spec, shape, spec.Filters, pointer, name);
-        var fanIn = shape[0] * spec.Kernel * spec.Kernel;
-        var weight = Weight($"{name}.weight", [spec.Filters, shape[0], spec.Kernel, spec.Kernel], fanIn, pointer);
+        var channels = shape[0] / (spec.Groups ?? 1);
+        var fanIn = channels * spec.Kernel * spec.Kernel;
+        var weight = Weight($"{name}.weight", [spec.Filters, channels, spec.Kernel, spec.Kernel], fanIn, pointer);
         int? bias = spec.Bias ? Weight($"{name}.bias", [spec.Filters], fanIn, pointer) : null;
         return (new ConvolutionLayer($"{name}:conv2d", weight, bias, spec), output);
     }
@@ -138,6 +153,13 @@ internal sealed class NetworkBuilder
     private (Layer Layer, IReadOnlyList<int> Shape) Residual(LayerSpec spec, IReadOnlyList<int> shape, string pointer, string name)
     {
         var (layers, output) = Sequence(spec.Layers, shape, $"{pointer}/layers", $"{name}.");
+        if (spec.Shortcut is { } own)
+        {
+            var (bypass, bypassed) = Sequence(own, shape, $"{pointer}/shortcut", $"{name}.shortcut.");
+            return output.SequenceEqual(bypassed)
+                ? (new ResidualLayer($"{name}:residual", layers, bypass), output)
+                : throw Misfit(pointer, name, spec, $"outputs {Show(output)}, but its shortcut {Show(bypassed)}. Make them equal.");
+        }
         Layer? projection = null;
         if (!output.SequenceEqual(shape))
         {
@@ -150,7 +172,7 @@ internal sealed class NetworkBuilder
             else
                 throw Misfit(pointer, name, spec, $"maps {Show(shape)} to {Show(output)}, so its input cannot be added. Pad its convolutions to preserve height and width, or use an integer stride.");
         }
-        return (new ResidualLayer($"{name}:residual", layers, projection), output);
+        return (new ResidualLayer($"{name}:residual", layers, projection is null ? [] : [projection]), output);
     }
 
     private static IReadOnlyList<int> Window(LayerSpec spec, IReadOnlyList<int> shape, int channels, string pointer, string name)
@@ -184,6 +206,7 @@ internal sealed class NetworkBuilder
     private static FunctionLayer Activation(string title, string type) => type switch
     {
         "relu" => new(title, x => relu(x), (graph, x) => graph.Add("Relu", [x])),
+        "relu6" => new(title, x => relu6(x), (graph, x) => graph.Add("Clip", [x, graph.Number(0f), graph.Number(6f)])),
         "leaky-relu" => new(title, x => leaky_relu(x, 0.01), (graph, x) => graph.Add("LeakyRelu", [x], ("alpha", 0.01f))),
         "gelu" => new(title, x => gelu(x), (graph, x) => graph.Add("Mul", [graph.Add("Mul", [x, graph.Number(0.5f)]), graph.Add("Add", [graph.Add("Erf", [graph.Add("Mul", [x, graph.Number((float)Math.Sqrt(0.5))])]), graph.Number(1f)])])),
         "silu" => new(title, x => silu(x), (graph, x) => graph.Add("Mul", [x, graph.Add("Sigmoid", [x])])),

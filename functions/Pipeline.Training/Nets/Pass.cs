@@ -30,6 +30,14 @@ internal sealed record Pass(IList<Tensor> Weights, IReadOnlyList<Tensor> Buffers
         return output;
     }
 
+    /// <summary>Returns a layer's output, and lets go of its input. That is then freed once autograd is done with it.</summary>
+    public Tensor Replace(Tensor input, Tensor output)
+    {
+        if (!ReferenceEquals(input, output) && _pooled.Count == 0)
+            input.Dispose();
+        return output;
+    }
+
     /// <summary>The gradients of a loss, propagated back through the parts of the graph between the cuts of <see cref="Pool"/>.</summary>
     public IList<Tensor> Gradients(Tensor loss, IList<Tensor> weights)
     {

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Training;
 
 /// <summary>A named tensor within a flat vector of all of its kind.</summary>
@@ -12,7 +10,4 @@ namespace Pipeline.Training;
 internal sealed record TensorSlot(string Name, IReadOnlyList<long> Shape, int Offset, int FanIn, float Start)
 {
     public int Length => (int)Shape.Aggregate(1L, (a, b) => a * b);
-
-    /// <summary>The number of its layer, in a network of layers. Embeddings count as part of the first.</summary>
-    public int Layer() => int.TryParse(Name.Split('.')[0], CultureInfo.InvariantCulture, out var layer) ? layer : 0;
 }

@@ -114,12 +114,12 @@ public sealed class ResultPictures(SampleStore samples)
     private async Task<Dictionary<int, byte[]>> ImagesAsync(TrainingJob job, List<int> wanted, CancellationToken cancellationToken)
     {
         var (found, first) = (new Dictionary<int, byte[]>(), 0);
-        foreach (var shard in job.Index.Validation)
+        foreach (var piece in job.Index.Validation.SelectMany(shard => shard.Pieces))
         {
-            var count = shard.Count();
+            var count = piece.Count;
             if (wanted.Exists(w => w >= first && w < first + count))
             {
-                var loaded = await samples.LoadAsync(job.Plan, job.Run, shard, cancellationToken);
+                var loaded = await samples.LoadAsync(job, piece, cancellationToken);
                 foreach (var sample in wanted.Where(w => w >= first && w < first + count))
                     found[sample] = CollectionsMarshal.AsSpan(loaded.Pixels).Slice((sample - first) * loaded.Width, loaded.Width).ToArray();
             }

@@ -11,6 +11,7 @@ internal sealed class AllReduce(IPeerChannel channel, TrainingJob job, RoundTask
 {
     // A worker receives at most this many times the trainable values in a round.
     private const int MaxReceived = 2;
+    private const int BlockLength = 8_192;
 
     private readonly int[] _others = [.. Enumerable.Range(0, task.Workers).Where(worker => worker != task.Worker)];
 
@@ -34,25 +35,23 @@ internal sealed class AllReduce(IPeerChannel channel, TrainingJob job, RoundTask
     public async Task<Piece> SumAsync(int round, IReadOnlyList<Piece> own, Func<WaitCheck> watch, CancellationToken ct)
     {
         if (_others.Length == 0) return SliceTree.Sum(own, job.SliceCount);
-        var scattered = await SwapAsync("part", worker => Encode(ShardOf(own, worker)));
-        var sum = meter.Compute(() => SliceTree.Sum([.. ShardOf(own, task.Worker), .. scattered.SelectMany(all => all)], job.SliceCount));
-        var values = own[0].Values;
-        Place(sum.Values, task.Worker, values);
+        var scattered = await SwapAsync("part", worker => GradientMessage.Encode(own, RangesOf(worker)));
+        var sum = meter.Compute(() => Reduce(own, [.. scattered.SelectMany(all => all)]));
         if (IsSharded(task.Workers))
         {
-            var message = Encode([sum]);
-            foreach (var (worker, shard) in _others.Zip(await SwapAsync("sum", _ => message))) Place(shard[0].Values, worker, values);
+            var message = GradientMessage.Encode([sum], RangesOf(task.Worker));
+            foreach (var (worker, shard) in _others.Zip(await SwapAsync("sum", _ => message))) Place(shard[0].Values, worker, sum.Values);
         }
 
-        return sum with { Values = values };
+        return sum;
 
-        async Task<IReadOnlyList<Piece>[]> SwapAsync(string phase, Func<int, byte[]> messageFor)
+        async Task<List<GradientShard>[]> SwapAsync(string phase, Func<int, byte[]> messageFor)
         {
             var name = string.Create(CultureInfo.InvariantCulture, $"{round:D8}/{task.Attempt}.{phase}.");
             await meter.ExchangeAsync(() => Task.WhenAll(_others.Select(to => SendAsync(to, name, messageFor(to)))));
             var received = await meter.WaitAsync(() => Task.WhenAll(_others.Select(from => channel.ReceiveAsync(from, name, watch(), ct))));
             meter.BytesReceived += received.Sum(message => message.LongLength);
-            return meter.Exchange(() => Array.ConvertAll(received, Decode));
+            return meter.Exchange(() => Array.ConvertAll(received, message => GradientMessage.Decode(message).ToList()));
         }
 
         Task SendAsync(int to, string name, byte[] message)
@@ -65,38 +64,43 @@ internal sealed class AllReduce(IPeerChannel channel, TrainingJob job, RoundTask
     // Two workers receive no more if each sums everything, and save the second message.
     private static bool IsSharded(int workers) => workers > 2;
 
-    private static byte[] Encode(IReadOnlyList<Piece> pieces) => Contribution.ToBytes(pieces, new ExchangeSpec(), 0);
-
-    private static IReadOnlyList<Piece> Decode(byte[] message)
+    // Sums this worker's shard into its first piece. It goes by blocks that stay in the processor's cache.
+    private Piece Reduce(IReadOnlyList<Piece> own, List<GradientShard> foreign)
     {
-        try
+        var headers = own.Select(piece => piece with { Values = [] }).Concat(foreign.Select(shard => shard.Header)).ToList();
+        var blocks = headers.ConvertAll(header => header with { Values = new float[BlockLength] });
+        var offset = 0;
+        foreach (var range in RangesOf(task.Worker))
         {
-            return Contribution.FromBytes(message);
+            for (var start = range.Start.Value; start < range.End.Value; start += BlockLength)
+            {
+                var length = Math.Min(BlockLength, range.End.Value - start);
+                for (var i = 0; i < own.Count; i++) own[i].Values.AsSpan(start, length).CopyTo(blocks[i].Values);
+                for (var i = 0; i < foreign.Count; i++) foreign[i].Values.Slice(offset, length).CopyTo(blocks[own.Count + i].Values);
+                var sum = SliceTree.Combine(blocks, job.SliceCount, (first, second) => SliceTree.Add(first, second, first.Values));
+                sum[0].Values.AsSpan(0, length).CopyTo(own[0].Values.AsSpan(start));
+                offset += length;
+            }
         }
-        catch (InvalidDataException e)
+
+        return SliceTree.Sum(headers, job.SliceCount) with { Values = own[0].Values };
+    }
+
+    private void Place(ReadOnlySpan<float> shard, int worker, float[] values)
+    {
+        foreach (var range in RangesOf(worker))
         {
-            throw new ExchangeException("A worker's message is corrupt.", e);
+            var target = values.AsSpan(range);
+            shard[..target.Length].CopyTo(target);
+            shard = shard[target.Length..];
         }
     }
 
-    private List<Piece> ShardOf(IReadOnlyList<Piece> pieces, int worker)
-    {
-        var (weights, buffers) = RangesOf(worker);
-        return [.. pieces.Select(piece => piece with { Values = [.. piece.Values.AsSpan(weights), .. piece.Values.AsSpan(buffers)] })];
-    }
-
-    private void Place(float[] shard, int worker, float[] values)
-    {
-        var (weights, buffers) = RangesOf(worker);
-        var split = values.AsSpan(weights).Length;
-        shard.AsSpan(..split).CopyTo(values.AsSpan(weights));
-        shard.AsSpan(split..).CopyTo(values.AsSpan(buffers));
-    }
-
-    private (Range Weights, Range Buffers) RangesOf(int worker)
+    // Of the weights, and of the buffers.
+    private Range[] RangesOf(int worker)
     {
         var (frozen, weights) = (job.Network.Frozen, job.Network.WeightCount);
-        return (Share(frozen.Weights, weights), Share(weights + frozen.Buffers, weights + job.Network.BufferCount));
+        return [Share(frozen.Weights, weights), Share(weights + frozen.Buffers, weights + job.Network.BufferCount)];
 
         Range Share(int start, int end)
         {

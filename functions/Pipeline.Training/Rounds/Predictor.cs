@@ -9,13 +9,14 @@ internal class Predictor : IDisposable
 {
     // Of what is looked at in one go: samples, and numbers of large ones.
     private const int MostSamples = 256;
-    private const int MostInputs = 1 << 24;
+    private const int MostInputs = 1 << 22;
+    private const int MaxActivations = 1 << 25;
 
     public Predictor(Network network, float[] weights, float[] buffers)
     {
         TorchLibrary.EnsureLoaded();
         Network = network;
-        Weights = tensor(weights);
+        Weights = Filled(weights, weights.Length);
         Buffers = tensor(buffers);
         Leaves = [.. network.Weights.Select(slot => Leaf(Weights, slot))];
         Views = [.. network.Buffers.Select(slot => View(Buffers, slot))];
@@ -40,25 +41,35 @@ internal class Predictor : IDisposable
     /// <param name="samples">The samples.</param>
     /// <param name="cancellationToken">Stops between two batches.</param>
     /// <returns>For each batch its outputs, and the targets that stand beside them.</returns>
-    public IEnumerable<(float[] Outputs, float[] Targets)> Predict(BatchMaker batches, Samples samples, CancellationToken cancellationToken)
+    public IEnumerable<(float[] Outputs, float[] Targets)> Predict(
+        BatchMaker batches, Samples samples, CancellationToken cancellationToken) =>
+        Run(Network.Forward, batches, samples, cancellationToken);
+
+    /// <summary>The <see cref="Network.Features"/> of samples, one after the other.</summary>
+    public float[] Features(BatchMaker batches, Samples samples, CancellationToken ct) =>
+        [.. Run(Network.Features, batches, samples, ct).SelectMany(batch => batch.Outputs)];
+
+    private IEnumerable<(float[] Outputs, float[] Targets)> Run(
+        Func<Tensor, Pass, Tensor> forward, BatchMaker batches, Samples samples, CancellationToken cancellationToken)
     {
-        var most = Math.Clamp(MostInputs / batches.InputWidth, 1, MostSamples);
+        var fitting = Math.Min(MostInputs / batches.InputWidth, MaxActivations / Math.Max(1, Network.ActivationCount));
+        var most = (int)Math.Clamp(fitting, 1, MostSamples);
         for (var first = 0; first < samples.Count; first += most)
         {
             cancellationToken.ThrowIfCancellationRequested();
             int[] positions = [.. Enumerable.Range(first, Math.Min(most, samples.Count - first))];
             var (inputs, targets) = batches.Make(samples, positions, 0, epoch: null);
-            yield return (Predict(inputs, batches.Shape(positions.Length)), targets);
+            yield return (ComputeThreads.Run(Network, () => Run(forward, inputs, batches.Shape(positions.Length))), targets);
         }
     }
 
-    private float[] Predict(ReadOnlySpan<float> inputs, long[] shape)
+    private float[] Run(Func<Tensor, Pass, Tensor> forward, ReadOnlySpan<float> inputs, long[] shape)
     {
         set_num_threads(1); // OpenMP keeps the number a thread, and this one may be new.
         using var noGradients = no_grad();
         using var scope = NewDisposeScope();
         var input = OnDevice(Input(inputs, shape));
-        return Values(ConvolutionKernels.Run(Network, shape[0], learns: false, () => Network.Forward(input, Begin(training: false)))).ToArray();
+        return Values(ConvolutionKernels.Run(Network, shape[0], learns: false, () => forward(input, Begin(training: false)))).ToArray();
     }
 
     /// <summary>A pass with the weights as they are now.</summary>
@@ -83,7 +94,8 @@ internal class Predictor : IDisposable
     protected static Tensor Filled(ReadOnlySpan<float> values, params long[] shape)
     {
         var filled = empty(shape);
-        values.CopyTo(Values(filled));
+        if (!values.IsEmpty)
+            MemoryMarshal.AsBytes(values).CopyTo(filled.bytes);
         return filled;
     }
 

@@ -5,14 +5,19 @@ namespace Pipeline.Training;
 /// <summary>A network with its weights and optimiser, in memory: what a worker computes with.</summary>
 internal sealed class Replica : Predictor
 {
+    private const int StepBlock = 1 << 16;
+
     private readonly TrainingSpec _spec;
     private readonly List<Tensor> _slots;
+    private readonly Stack<float[]> _spare = [];
 
     public Replica(TrainingSpec spec, Network network, TrainState state)
         : base(network, state.Weights, state.Buffers)
     {
         (_spec, Round, Device) = (spec, state.Round, TorchLibrary.Gpu);
-        _slots = [.. state.Slots.Select(s => tensor(s))];
+        _slots = state.Slots.Length > 0
+            ? [.. state.Slots.Select(slot => Filled(slot, slot.Length))]
+            : [.. Enumerable.Range(0, network.Program?.Slots ?? spec.Optimizer.Slots()).Select(_ => zeros(network.WeightCount))];
     }
 
     /// <summary>How many rounds of the training are in the weights.</summary>
@@ -22,7 +27,7 @@ internal sealed class Replica : Predictor
     public int PieceLength => Network.WeightCount + Network.BufferCount;
 
     /// <summary>How large it is: weights, buffers, and what the optimiser keeps.</summary>
-    public long Bytes => sizeof(float) * (((1L + _slots.Count) * Network.WeightCount) + Network.BufferCount);
+    public long Bytes => sizeof(float) * (((1L + _slots.Count + _spare.Count) * Network.WeightCount) + Network.BufferCount);
 
     /// <summary>The sum of gradients over some samples, and of their batch statistics.</summary>
     /// <param name="inputs">The inputs, one sample after the other.</param>
@@ -35,9 +40,10 @@ internal sealed class Replica : Predictor
         set_num_threads(1); // OpenMP keeps the number a thread, and this one may be new.
         using var scope = NewDisposeScope();
         var (loss, gradients, statistics) = Learn(inputs, targets, shape, seed);
-        var values = new float[PieceLength];
+        var values = RentValues();
         foreach (var (slot, gradient) in Network.Weights.Skip(Network.Frozen.Tensors).Zip(gradients))
         {
+            using var copies = NewDisposeScope();
             if (gradient is not null && !gradient.IsInvalid)
                 Values(gradient).CopyTo(values.AsSpan(slot.Offset, slot.Length));
         }
@@ -49,6 +55,30 @@ internal sealed class Replica : Predictor
             System.Numerics.Tensors.TensorPrimitives.Multiply(target, (float)targets.Length, target);
         }
         return new Piece(slice, slice + 1, targets.Length, loss.item<float>(), values);
+    }
+
+    /// <summary>Adds a piece to another, in place. Neither may be used afterwards.</summary>
+    public Piece Merge(Piece first, Piece second)
+    {
+        var sum = SliceTree.Add(first, second, first.Values);
+        Recycle(second);
+        return sum;
+    }
+
+    /// <summary>Keeps the array of a piece that nobody uses any more for a later gradient.</summary>
+    public void Recycle(Piece piece)
+    {
+        if (_spare.Count <= int.Log2(_spec.Slices))
+            _spare.Push(piece.Values);
+    }
+
+    /// <summary>Zeros for the values of a piece.</summary>
+    private float[] RentValues()
+    {
+        if (!_spare.TryPop(out var values))
+            return new float[PieceLength];
+        Array.Clear(values);
+        return values;
     }
 
     /// <summary>The pass of <see cref="Gradient"/>. Its results are where it was computed, and belong to the caller's dispose scope.</summary>
@@ -74,7 +104,25 @@ internal sealed class Replica : Predictor
         using var scope = NewDisposeScope();
         using var numbers = new Scalars();
         var (first, count) = (Network.Frozen.Weights, Network.WeightCount - Network.Frozen.Weights);
-        var (weights, gradient) = (Weights.narrow(0, first, count), Filled(sum.Values.AsSpan(first, count), count).div_(numbers.Of(sum.Weight)));
+        // Our optimisers go weight by weight, so blocks that stay in the processor's cache save memory and time.
+        var block = Network is { IsLarge: true, Program: null } && _spec.ClipNorm is null ? StepBlock : count;
+        for (var done = 0; done < count; done += block)
+            Step(sum, first + done, Math.Min(block, count - done), step, rate, anchor);
+        var (firstBuffer, buffers) = (Network.Frozen.Buffers, Network.BufferCount - Network.Frozen.Buffers);
+        if (buffers > 0)
+        {
+            Buffers.narrow(0, firstBuffer, buffers).mul_(numbers.Of(1 - BatchNormLayer.Momentum))
+                .add_(Filled(sum.Values.AsSpan(Network.WeightCount + firstBuffer, buffers), buffers).div_(numbers.Of(sum.Weight)),
+                    alpha: numbers.Of(BatchNormLayer.Momentum));
+        }
+    }
+
+    private void Step(Piece sum, int first, int count, int step, double rate, Tensor? anchor)
+    {
+        using var scope = NewDisposeScope();
+        using var numbers = new Scalars();
+        var weights = Weights.narrow(0, first, count);
+        var gradient = Filled(sum.Values.AsSpan(first, count), count).div_(numbers.Of(sum.Weight));
         if (anchor is not null)
             gradient.add_(weights - anchor.narrow(0, first, count), alpha: numbers.Of(_spec.Strategy.Proximal));
         if (_spec.ClipNorm is { } most && gradient.norm().item<float>() is var length && length > most)
@@ -84,16 +132,18 @@ internal sealed class Replica : Predictor
             program.Step(weights, gradient, slots, step, rate);
         else
             Optimizers.Step(_spec.Optimizer, weights, gradient, slots, step, rate);
-        var (firstBuffer, buffers) = (Network.Frozen.Buffers, Network.BufferCount - Network.Frozen.Buffers);
-        if (buffers > 0)
-        {
-            Buffers.narrow(0, firstBuffer, buffers).mul_(numbers.Of(1 - BatchNormLayer.Momentum))
-                .add_(Filled(sum.Values.AsSpan(Network.WeightCount + firstBuffer, buffers), buffers).div_(numbers.Of(sum.Weight)), alpha: numbers.Of(BatchNormLayer.Momentum));
-        }
     }
 
     /// <summary>A copy of the weights, to be pulled back to.</summary>
     public Tensor Anchor() => Weights.clone();
+
+    /// <summary>The bytes of its <see cref="State"/>, without a copy in between.</summary>
+    public byte[] ToCheckpoint(bool withOptimizer)
+    {
+        LargeArrays.MakeRoom(Network);
+        using var scope = NewDisposeScope();
+        return TrainState.ToBytes<Tensor>(Round, [Weights, Buffers, .. withOptimizer ? _slots : []], vector => Values(vector));
+    }
 
     /// <summary>What it has learnt.</summary>
     public TrainState State()

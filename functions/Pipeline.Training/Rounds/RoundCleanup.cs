@@ -9,10 +9,13 @@ namespace Pipeline.Training;
 internal static class RoundCleanup
 {
     /// <summary>Deletes what precedes the checkpoint before the last, on which workers fall back if the last is corrupt.</summary>
-    public static async Task RunAsync(TrainingBlobs state, TrainingJob job, int round, CancellationToken cancellationToken)
+    public static async Task RunAsync(TrainingBlobs state, TrainingJob job, RoundTask task, CancellationToken cancellationToken)
     {
         var (run, every) = (job.Run, job.Spec.CheckpointEvery);
-        var oldest = ((round / every) - 1) * every;
+        var oldest = ((task.Round / every) - 1) * every;
+        // Tasks with a channel have a checkpoint only at their ends.
+        if (job.Spec.IsExact && task.Round > 0)
+            oldest = (await state.RoundsAsync(run.Checkpoints, cancellationToken)).Where(r => r <= task.Round).SkipLast(1).LastOrDefault();
         if (oldest <= 0)
             return;
         // Checkpoints first, so that none is left without the rounds that follow it.

@@ -3,7 +3,7 @@ using System.Numerics.Tensors;
 
 namespace Pipeline.Training;
 
-/// <summary>The arithmetic of a round: from a replica and samples to pieces, and from pieces to the next state. It reads and writes
+/// <summary>The arithmetic of a round: from a replica and samples to pieces, and from pieces to the next state. It writes
 /// nothing, and depends on nothing but its arguments.</summary>
 internal static class RoundCompute
 {
@@ -50,19 +50,20 @@ internal static class RoundCompute
     {
         var (epoch, inEpoch) = Math.DivRem(replica.Round, job.Index.RoundsPerEpoch);
         var accumulate = job.Spec.Strategy.Accumulate;
-        var pieces = new List<Piece>();
+        IReadOnlyList<Piece> pieces = [];
         for (var slice = low; slice < high; slice++)
         {
             Piece? sum = null;
             for (var batch = inEpoch * accumulate; batch < Math.Min((inEpoch + 1) * accumulate, job.Index.StepsPerEpoch); batch++)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                if (Gradient(job, replica, worker, slice, epoch, batch) is { } gradient)
-                    sum = sum is null ? gradient : SliceTree.Sum([sum, gradient], job.SliceCount);
+                if (Gradient(job, replica, worker, slice, epoch, batch, cancellationToken) is { } gradient)
+                    sum = sum is null ? gradient : replica.Merge(sum, gradient);
             }
-            pieces.Add(sum ?? new Piece(slice, slice + 1, 0, 0, new float[replica.PieceLength]));
+            sum ??= new Piece(slice, slice + 1, 0, 0, new float[replica.PieceLength]);
+            pieces = SliceTree.Combine([.. pieces, sum], job.SliceCount, replica.Merge);
         }
-        return SliceTree.Combine(pieces, job.SliceCount);
+        return pieces;
     }
 
     // Workers average their optimisers' numbers too: a momentum that knew only its own worker's steps would pull the average astray.
@@ -75,7 +76,8 @@ internal static class RoundCompute
         {
             cancellationToken.ThrowIfCancellationRequested();
             var batch = (inEpoch * steps) + step;
-            var pieces = Enumerable.Range(low, high - low).Select(slice => Gradient(job, replica, worker, slice, epoch, batch)).OfType<Piece>().ToList();
+            var pieces = Enumerable.Range(low, high - low)
+                .Select(slice => Gradient(job, replica, worker, slice, epoch, batch, cancellationToken)).OfType<Piece>().ToList();
             if (pieces.Count == 0)
                 continue;
             var sum = SliceTree.Sum(pieces, job.SliceCount);
@@ -90,14 +92,13 @@ internal static class RoundCompute
         var (spec, before) = (job.Spec, replica.State());
         using var anchor = spec.Strategy.Proximal > 0 ? replica.Anchor() : null;
         var (samples, loss, step) = (0.0, 0.0, 0);
-        var data = worker.Shards[shard];
         for (var local = 0; local < spec.Strategy.LocalEpochs; local++)
         {
             var epoch = (replica.Round * spec.Strategy.LocalEpochs) + local;
-            for (var first = 0; first < data.Count; first += spec.BatchSize)
+            for (var first = 0; first < job.ShardSizes[shard]; first += spec.BatchSize)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var sum = Gradient(job, replica, worker, shard, epoch, Order(job, worker, shard, epoch).AsSpan(first, Math.Min(spec.BatchSize, data.Count - first)), first);
+                var sum = Gradient(job, replica, worker, shard, epoch, (first, spec.BatchSize), first, cancellationToken);
                 replica.Step(sum, ++step, job.RateAt(replica.Round), anchor);
                 (samples, loss) = (samples + sum.Weight, loss + sum.Loss);
             }
@@ -107,42 +108,35 @@ internal static class RoundCompute
         return Change(before, replica.State(), shard, shard + 1, samples * scale, loss * scale, withSlots: false);
     }
 
-    private static Piece? Gradient(TrainingJob job, Replica replica, WarmWorker worker, int slice, int epoch, int batch)
+    private static Piece? Gradient(
+        TrainingJob job, Replica replica, WarmWorker worker, int slice, int epoch, int batch, CancellationToken ct)
     {
         var size = DataIndex.SliceSize(job.Spec, slice);
-        var order = Order(job, worker, slice, epoch);
         var first = (long)batch * size;
-        return first >= order.Length
-            ? null
-            : Gradient(job, replica, worker, slice, epoch, order.AsSpan((int)first, (int)Math.Min(size, order.Length - first)), batch);
+        return first >= job.ShardSizes[slice] ? null : Gradient(job, replica, worker, slice, epoch, ((int)first, size), batch, ct);
     }
 
-    private static Piece Gradient(TrainingJob job, Replica replica, WarmWorker worker, int slice, int epoch, ReadOnlySpan<int> positions, int place)
+    private static Piece Gradient(
+        TrainingJob job, Replica replica, WarmWorker worker, int slice, int epoch, (int First, int Max) samples, int place,
+        CancellationToken ct)
     {
-        var (count, targets) = (positions.Length * job.Batches.InputWidth, new float[positions.Length]);
+        var targets = new float[Math.Min(samples.Max, job.ShardSizes[slice] - samples.First)];
+        var count = targets.Length * job.Batches.InputWidth;
         // Lent and not made: an array of this size for every step kept the garbage collector busy beside the computing.
         var lent = ArrayPool<float>.Shared.Rent(count);
         try
         {
-            var inputs = lent.AsSpan(0, count);
-            job.Batches.Make(worker.Shards[slice], positions, slice, epoch, inputs, targets);
+            worker.Shards[slice].Read(epoch, samples.First, lent.AsSpan(0, count), targets, ct);
             var seed = SeededRandom.Mix((ulong)job.Spec.Seed, 0x64726f70, (ulong)epoch, (ulong)place, (ulong)slice);
-            return replica.Gradient(inputs, targets, job.Batches.Shape(targets.Length), slice, seed);
+            if (job.Network.IsLarge)
+                LargeArrays.Collect();
+            return ComputeThreads.Run(
+                job.Network, () => replica.Gradient(lent.AsSpan(0, count), targets, job.Batches.Shape(targets.Length), slice, seed));
         }
         finally
         {
             ArrayPool<float>.Shared.Return(lent);
         }
-    }
-
-    /// <summary>The order of a shard's samples in an epoch.</summary>
-    internal static int[] Order(TrainingJob job, WarmWorker worker, int shard, int epoch)
-    {
-        if (worker.Orders.TryGetValue(shard, out var known) && known.Epoch == epoch)
-            return known.Order;
-        var order = new SeededRandom(SeededRandom.Mix((ulong)job.Spec.Seed, 0x6f72646572, (ulong)epoch, (ulong)shard)).Permutation(worker.Shards[shard].Count);
-        worker.Orders[shard] = (epoch, order);
-        return order;
     }
 
     private static Piece Change(TrainState before, TrainState after, int low, int high, double samples, double loss, bool withSlots)

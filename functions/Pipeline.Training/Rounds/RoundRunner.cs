@@ -18,15 +18,16 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
     internal async Task<RoundReport> TrainAsync(RoundTask task, Action<int> progress, CancellationToken cancellationToken)
     {
         var (job, meter) = (await workspace.OpenAsync(task.Run, cancellationToken), new Meter());
-        var worker = warm.Take(task.Run, task.Worker) ?? new WarmWorker();
+        var worker = warm.Take(task) ?? new WarmWorker();
         try
         {
+            using var lease = workspace.Workers is { } planner ? await planner.LeaseAsync(job, cancellationToken) : null;
             await using WriteBehind writes = new(meter), checkpoints = new(meter), cleanup = new(meter);
             if (task is { IsDistributed: true, Worker: 0 } && (task.Rounds > 1 || task.Round % job.Spec.CheckpointEvery == 0))
             {
                 await cleanup.AddAsync(async () =>
                 {
-                    await RoundCleanup.RunAsync(state, job, task.Round, cancellationToken);
+                    await RoundCleanup.RunAsync(state, job, task, cancellationToken);
                     return 0;
                 });
             }
@@ -42,11 +43,18 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
             var (end, endsWithCheckpoint, timedOut) = (task.Round + task.Rounds, task is { IsDistributed: true, Rounds: > 1 }, false);
             while (at.Round < end)
             {
-                if (job.IsSynchronous && at.Worker == 0 && at.Round > 0 && at.Round % job.Spec.CheckpointEvery == 0)
-                    await CheckpointAsync(job, task, replica.State(), checkpoints, cancellationToken);
+                // With a channel, a failure rolls back to the start of the task, so a checkpoint within it would never be read.
+                if (job.IsSynchronous && !task.HasChannel && at is { Worker: 0, Round: > 0 } && at.Round % job.Spec.CheckpointEvery == 0)
+                    await CheckpointAsync(job, task, replica, checkpoints, cancellationToken);
                 var pieces = meter.Compute(() => RoundCompute.Contribute(job, replica, worker, low, high, cancellationToken));
                 EnsureFinite(job, at.Round, pieces);
                 (sum, last) = (sum.Add(last), new RoundReport((long)Math.Round(pieces.Sum(p => p.Weight)), pieces.Sum(p => p.Loss)));
+                if (job.Spec.IsExact && task is { Workers: 1, IsDistributed: false })
+                {
+                    // Nobody would read its gradient. After a crash, it computes the rounds since the last checkpoint again.
+                    Advance(pieces, isShared: false);
+                    continue;
+                }
                 if (allReduce is null)
                     await exchange.SendAsync(job, at, worker, pieces, writes, meter, cancellationToken);
                 if (at.Round == end - 1 && !endsWithCheckpoint)
@@ -61,17 +69,25 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
                     await exchange.StopAsync(task, cancellationToken);
                     break;
                 }
-                meter.Compute(() => RoundCompute.Advance(job, replica, all));
-                at = at with { Round = at.Round + 1 };
-                progress(at.Round);
+                Advance(all, isShared: allReduce is null);
+                await LargeArrays.LeaveBehindAsync(job.Network);
             }
-            if (at.Round == end && task.Worker == 0)
-                await CheckpointAsync(job, task, replica.State(), checkpoints, cancellationToken);
+            if (at.Round == end && endsWithCheckpoint && task.Worker == 0)
+                await CheckpointAsync(job, task, replica, checkpoints, cancellationToken);
             await writes.EndAsync();
             await checkpoints.EndAsync();
             await cleanup.EndAsync();
             warm.Return(task.Run, task.Worker, worker);
             return sum.Add(meter.Report) with { Rounds = Math.Min(at.Round + 1, end) - task.Round, Last = last, TimedOut = timedOut };
+
+            void Advance(IReadOnlyList<Piece> all, bool isShared)
+            {
+                meter.Compute(() => RoundCompute.Advance(job, replica, all));
+                if (!isShared)
+                    replica.Recycle(all[0]);
+                at = at with { Round = at.Round + 1 };
+                progress(at.Round);
+            }
         }
         catch (Exception e) when (e is ExchangeException or WorkerAbsentException)
         {
@@ -141,12 +157,11 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
         {
             if (replica is null)
                 meter.Rebuilt++;
-            var newest = await meter.ExchangeAsync(() => state.NewestCheckpointAsync(task.Run, round, cancellationToken));
-            if (!job.IsSynchronous && newest.Round != round)
-                throw new TrainingException($"The checkpoint of round {round} is missing or corrupt.", "Submit the job again.");
             replica?.Dispose();
-            worker.Replica = null;
-            worker.Replica = replica = new Replica(job.Spec, job.Network, newest);
+            worker.Replica = replica = null;
+            LargeArrays.MakeRoom(job.Network);
+            worker.Replica = replica = await meter.ExchangeAsync(() => RestoreAsync(job, round, cancellationToken));
+            await LargeArrays.LeaveBehindAsync(job.Network);
         }
         while (replica.Round < round)
         {
@@ -156,14 +171,27 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
         return replica;
     }
 
+    private async Task<Replica> RestoreAsync(TrainingJob job, int round, CancellationToken ct)
+    {
+        var newest = await state.NewestCheckpointAsync(job.Run, round, ct);
+        return job.IsSynchronous || newest.Round == round
+            ? new Replica(job.Spec, job.Network, newest)
+            : throw new TrainingException($"The checkpoint of round {round} is missing or corrupt.", "Submit the job again.");
+    }
+
     /// <summary>Loads a worker's samples, as far as they are not there.</summary>
     private async Task LoadAsync(TrainingJob job, WarmWorker worker, int low, int high, CancellationToken cancellationToken)
     {
-        for (var shard = low; shard < high; shard++)
-        {
-            if (!worker.Shards.ContainsKey(shard))
-                worker.Shards[shard] = await samples.LoadAsync(job.Plan, job.Run, job.Index.Shards[shard], cancellationToken);
-        }
+        // It may have served other workers before. Only a small dataset is worth keeping whole.
+        foreach (var other in worker.Shards.Keys.Where(shard => job.Plan.IsStreamed && (shard < low || shard >= high)).ToList())
+            worker.Shards.Remove(other);
+        var missing = Enumerable.Range(low, high - low).Except(worker.Shards.Keys).ToList();
+        foreach (var (shard, reader) in missing.Zip(await Concurrent.SelectAsync(missing, OpenAsync, cancellationToken)))
+            worker.Shards[shard] = reader;
+
+        async Task<IShardReader> OpenAsync(int shard) => job.Streams
+            ? new StreamedShard(samples, job, shard)
+            : new LoadedShard(job, shard, await samples.LoadAsync(job.Plan, job.Run, job.Index.Shards[shard], cancellationToken));
     }
 
     private static (int Low, int High) SlicesOf(TrainingJob job, int worker, int workers) => RoundTask.Slices(worker, workers, job.SliceCount);
@@ -218,12 +246,15 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
         Task<IReadOnlyList<Piece>?> FindAsync() => meter.ExchangeAsync(() => exchange.FindAsync(task, 0, meter, cancellationToken));
     }
 
+    private Task CheckpointAsync(TrainingJob job, RoundTask task, Replica replica, WriteBehind writes, CancellationToken ct) =>
+        CheckpointAsync(job, task, replica.Round, replica.ToCheckpoint(job.NeedsOptimizerAt(replica.Round)), writes, ct);
+
     private Task CheckpointAsync(
-        TrainingJob job, RoundTask task, TrainState checkpoint, WriteBehind writes,
+        TrainingJob job, RoundTask task, int round, byte[] checkpoint, WriteBehind writes,
         CancellationToken cancellationToken) => writes.AddAsync(async () =>
     {
-        var (run, round, every) = (job.Run, checkpoint.Round, job.Spec.CheckpointEvery);
-        await state.WriteAsync(run.Checkpoint(round), checkpoint.ToBytes(), cancellationToken);
+        var (run, every) = (job.Run, job.Spec.CheckpointEvery);
+        await state.WriteAsync(run.Checkpoint(round), checkpoint, cancellationToken);
         if (task.IsDistributed)
             return 0; // See RoundCleanup.
         // Workers that are behind, or find this one damaged, go by the checkpoint before, which needs the rounds since.

@@ -7,16 +7,16 @@ namespace Pipeline.Training;
 internal static class SealedBytes
 {
     /// <param name="mark">What it is.</param>
-    /// <param name="capacity">About how many bytes that will be.</param>
+    /// <param name="capacity">About how many bytes that will be. The exact number saves a copy.</param>
     /// <param name="write">Writes what it says.</param>
     public static byte[] Write(ReadOnlySpan<byte> mark, int capacity, Action<BinaryWriter> write)
     {
-        using var stream = new MemoryStream(capacity + 256);
+        using var stream = new MemoryStream(mark.Length + capacity + SHA256.HashSizeInBytes);
         stream.Write(mark);
         using (var writer = new BinaryWriter(stream, System.Text.Encoding.UTF8, leaveOpen: true))
             write(writer);
         stream.Write(SHA256.HashData(stream.GetBuffer().AsSpan(0, (int)stream.Length)));
-        return stream.ToArray();
+        return stream.Length == stream.Capacity ? stream.GetBuffer() : stream.ToArray();
     }
 
     /// <exception cref="InvalidDataException">It is damaged, or something else.</exception>

@@ -8,10 +8,10 @@ namespace Pipeline.Training;
 internal static class SliceTree
 {
     /// <summary>Adds pieces up as far as they are neighbours in the tree: to one where they cover it all.</summary>
-    public static IReadOnlyList<Piece> Combine(IReadOnlyList<Piece> pieces, int slices)
+    public static IReadOnlyList<Piece> Combine(IReadOnlyList<Piece> pieces, int slices, Func<Piece, Piece, Piece>? add = null)
     {
         var sorted = pieces.OrderBy(p => p.Low).ToList();
-        return sorted.Count <= 1 ? sorted : Combine(sorted, 0, slices);
+        return sorted.Count <= 1 ? sorted : Combine(sorted, 0, slices, add ?? Add);
     }
 
     /// <summary>One sum of all pieces.</summary>
@@ -34,26 +34,28 @@ internal static class SliceTree
         return ranges;
     }
 
-    private static List<Piece> Combine(List<Piece> pieces, int low, int high)
+    private static List<Piece> Combine(List<Piece> pieces, int low, int high, Func<Piece, Piece, Piece> add)
     {
         if (pieces.Count <= 1)
             return pieces;
         var middle = Middle(low, high);
         // A worker that sends one sum for all its slices may reach over the middle: then there is but their order to go by.
         if (high - low <= 1 || pieces.Exists(p => p.Low < middle && p.High > middle))
-            return [pieces.Aggregate(Add)];
-        var left = Combine([.. pieces.Where(p => p.High <= middle)], low, middle);
-        var right = Combine([.. pieces.Where(p => p.Low >= middle)], middle, high);
+            return [pieces.Aggregate(add)];
+        var left = Combine([.. pieces.Where(p => p.High <= middle)], low, middle, add);
+        var right = Combine([.. pieces.Where(p => p.Low >= middle)], middle, high, add);
         var whole = left is [{ } a] && right is [{ } b] && a.Low == low && a.High == middle && b.Low == middle && b.High == high;
-        return whole ? [Add(left[0], right[0])] : [.. left, .. right];
+        return whole ? [add(left[0], right[0])] : [.. left, .. right];
     }
 
     // The greatest power of two below the size, so that nodes of the same place are the same whatever the total.
     private static int Middle(int low, int high) => low + (int)(BitOperations.RoundUpToPowerOf2((uint)(high - low)) / 2);
 
-    private static Piece Add(Piece a, Piece b)
+    private static Piece Add(Piece a, Piece b) => Add(a, b, GC.AllocateUninitializedArray<float>(a.Values.Length));
+
+    /// <summary>Adds two pieces into an array, which may be the values of either.</summary>
+    public static Piece Add(Piece a, Piece b, float[] sum)
     {
-        var sum = GC.AllocateUninitializedArray<float>(a.Values.Length);
         TensorPrimitives.Add(a.Values, b.Values, sum);
         return new Piece(Math.Min(a.Low, b.Low), Math.Max(a.High, b.High), a.Weight + b.Weight, a.Loss + b.Loss, sum);
     }

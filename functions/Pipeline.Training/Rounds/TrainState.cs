@@ -15,16 +15,23 @@ internal sealed record TrainState(int Round, float[] Weights, float[] Buffers, f
         0, network.FirstWeights(spec.Seed), network.FirstBuffers(), [.. Enumerable.Range(0, network.Program?.Slots ?? spec.Optimizer.Slots()).Select(_ => new float[network.WeightCount])]);
 
     /// <summary>As a checkpoint.</summary>
-    public byte[] ToBytes() => SealedBytes.Write("PLCP"u8, (((Slots.Length + 1) * Weights.Length) + Buffers.Length) * sizeof(float), writer =>
+    public byte[] ToBytes() => ToBytes<float[]>(Round, [Weights, Buffers, .. Slots], values => values);
+
+    /// <summary>The checkpoint of some weights, buffers and slots, in this order.</summary>
+    public static byte[] ToBytes<T>(int round, IReadOnlyList<T> vectors, Func<T, ReadOnlySpan<float>> valuesOf)
     {
-        writer.Write(Round);
-        writer.Write(Slots.Length);
-        foreach (var values in Slots.Prepend(Buffers).Prepend(Weights))
+        var length = (2 * sizeof(int)) + vectors.Sum(vector => sizeof(int) + (valuesOf(vector).Length * sizeof(float)));
+        return SealedBytes.Write("PLCP"u8, length, writer =>
         {
-            writer.Write(values.Length);
-            writer.Write(MemoryMarshal.AsBytes(values.AsSpan()));
-        }
-    });
+            writer.Write(round);
+            writer.Write(vectors.Count - 2);
+            foreach (var vector in vectors)
+            {
+                writer.Write(valuesOf(vector).Length);
+                writer.Write(MemoryMarshal.AsBytes(valuesOf(vector)));
+            }
+        });
+    }
 
     /// <summary>From a checkpoint.</summary>
     /// <exception cref="InvalidDataException">It is damaged.</exception>

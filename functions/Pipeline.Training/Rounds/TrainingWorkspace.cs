@@ -16,26 +16,35 @@ public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs,
     /// <summary>Knows where a job can run.</summary>
     internal TaskPlacement? Placement { get; init; }
 
+    /// <summary>Null leaves the number of workers to the spec.</summary>
+    internal WorkerPlanner? Workers { get; init; }
+
+    /// <summary>Connects the workers of an estimator.</summary>
+    internal RoundExchange? Exchange { get; init; }
+
     /// <summary>Puts what the tasks made of their rows together.</summary>
     /// <exception cref="TrainingException">There are too few samples.</exception>
     public async Task<DataIndex> WriteIndexAsync(JobRun run, CancellationToken cancellationToken)
     {
         var plan = await plans.ReadAsync<TrainingPlan>(run, cancellationToken);
-        var reports = new List<DataReport>();
-        for (var i = 0; i < plan.Tasks.Count; i++)
-            reports.Add(await ReadAsync<DataReport>(run.DataReport(i), cancellationToken));
+        var paths = plan.Tasks.Select((_, task) => run.DataReport(task)).ToList();
+        var reports = await Concurrent.SelectAsync(paths, path => ReadAsync<DataReport>(path, cancellationToken), cancellationToken);
         var index = DataIndex.Of(plan.Spec, reports);
         if (plan.Parent is { } parent)
             index = index with { Scaling = parent.For(index.Complete(plan.Spec)).Scale(index.Scaling) };
+        plan = plan with { Spec = index.Complete(plan.Spec) };
+        Network? network;
         try
         {
-            (plan with { Spec = index.Complete(plan.Spec) }).BuildNetwork(programs);
+            network = plan.BuildNetwork(programs);
         }
         catch (SpecException e)
         {
             throw new TrainingException(e.Faults[0].Detail,
                 "Use fewer 'categories' for string features, or fewer units in the network; leave 'units' out of the last layer.");
         }
+        if (Workers is not null)
+            index = index with { Choices = await Workers.ChooseAsync(new TrainingJob(run, plan, index, network), cancellationToken) };
         await store.WriteAsync(JobFiles.Container, run.Index, Json(index), WriteCondition.None, cancellationToken);
         return index;
     }

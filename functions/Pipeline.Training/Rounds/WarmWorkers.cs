@@ -1,4 +1,5 @@
 using Pipeline.Jobs;
+using Pipeline.Jobs.Exchange;
 
 namespace Pipeline.Training;
 
@@ -10,6 +11,10 @@ public sealed class WarmWorkers(TimeProvider time) : IDisposable
     /// <summary>Takes a worker's state out; null where there is none, or another task has it.</summary>
     internal WarmWorker? Take(JobRun run, int worker) => _kept.Take(Key(run, worker));
 
+    /// <summary>The same for a task. With a channel all replicas are equal, so that of another worker saves loading a checkpoint.</summary>
+    internal WarmWorker? Take(RoundTask task) =>
+        task.Transport is null or LocalTransport.TransportName ? Take(task.Run, task.Worker) : _kept.TakeLatest($"{task.Run.Folder}#");
+
     /// <summary>Puts a worker's state back for its next task.</summary>
     internal void Return(JobRun run, int worker, WarmWorker state) => _kept.Keep(Key(run, worker), state, state.Bytes);
 
@@ -19,5 +24,5 @@ public sealed class WarmWorkers(TimeProvider time) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _kept.Dispose();
 
-    private static string Key(JobRun run, int worker) => $"{run.Folder}{worker}";
+    private static string Key(JobRun run, int worker) => $"{run.Folder}#{worker}";
 }

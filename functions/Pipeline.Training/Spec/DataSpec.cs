@@ -46,7 +46,7 @@ public sealed record DataSpec(
     /// <summary>Whether samples need their strings, and not only the numbers that stand for them.</summary>
     internal bool NeedsStrings => Features.Any(feature => feature.Text is not null);
 
-    internal const int MaxFeatures = 1_000;
+    internal const int MaxFeatures = 2_500;
 
     /// <summary>The shape of one input of the network: how many numbers, or channels, height and width.</summary>
     public IReadOnlyList<int> InputShape() => Image is null ? [Features.Sum(f => f.Width)] : [Image.Channels, Image.Height, Image.Width];

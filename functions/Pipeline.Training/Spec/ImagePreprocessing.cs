@@ -16,6 +16,8 @@ internal sealed record ImagePreprocessing(
     private static readonly double[] s_imageNetMean = [0.485, 0.456, 0.406];
     private static readonly double[] s_imageNetStd = [0.229, 0.224, 0.225];
 
+    public static ImagePreprocessing OfImageNet(int resize) => new(Exif: true, resize, s_imageNetMean, s_imageNetStd);
+
     public static ImagePreprocessing Read(SpecReader reader)
     {
         var (mean, std) = (reader.Read(ImageSpec.Fields.Mean), reader.Read(ImageSpec.Fields.Std));

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>A layer of a network. Which fields apply depends on its type.</summary>
@@ -8,7 +10,7 @@ public sealed record LayerSpec(string Type)
     public static IReadOnlyList<string> Types { get; } =
     [
         "linear", "conv2d", "max-pool", "average-pool", "global-average-pool", "batch-norm", "layer-norm", "dropout", "flatten", "residual",
-        "relu", "leaky-relu", "gelu", "silu", "tanh", "sigmoid",
+        "relu", "relu6", "leaky-relu", "gelu", "silu", "tanh", "sigmoid",
     ];
 
     /// <summary>Outputs of a <c>linear</c> layer; null for as many as the loss needs.</summary>
@@ -23,7 +25,7 @@ public sealed record LayerSpec(string Type)
     /// <summary>The stride; default 1 for <c>conv2d</c>, the kernel size for pooling.</summary>
     public int Stride { get; init; }
 
-    /// <summary>Zero padding of a <c>conv2d</c> layer; default 0.</summary>
+    /// <summary>Padding of a <c>conv2d</c> or pooling layer; default 0.</summary>
     public int Padding { get; init; }
 
     /// <summary>Whether a <c>linear</c> or <c>conv2d</c> layer adds a bias; default true.</summary>
@@ -34,6 +36,18 @@ public sealed record LayerSpec(string Type)
 
     /// <summary>The layers of a <c>residual</c> block, whose output is added to its input.</summary>
     public IReadOnlyList<LayerSpec> Layers { get; init; } = [];
+
+    /// <summary>What a <c>residual</c> block does to its input before adding it; null for a projection where one is needed.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<LayerSpec>? Shortcut { get; init; }
+
+    /// <summary>The groups of a convolution's channels; null for one.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Groups { get; init; }
+
+    /// <summary>What the names of its tensors start with; null for its position.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Name { get; init; }
 
     internal static class Fields
     {
@@ -54,10 +68,14 @@ public sealed record LayerSpec(string Type)
         private static readonly SpecTable Pooling = Table.When(Type, "max-pool", "average-pool");
         public static readonly SpecField<int> PoolingKernel = Pooling.Integer("kernel", 1, 31, 2, "Kernel size.");
         public static readonly SpecField<int?> PoolingStride = Pooling.Integer("stride", 1, 16, "The stride; the kernel size by default.");
+        public static readonly SpecField<int> PoolingPadding = Pooling.Integer("padding", 0, 15, 0, "Padding, up to half the kernel size.");
 
         public static readonly SpecField<double> Rate = Table.When(Type, "dropout").Number("rate", 0, 0.95, 0.5, "The dropout rate.");
 
-        public static readonly SpecField<IReadOnlyList<SpecReader>> Layers = In(Table.When(Type, "residual"), required: true);
+        private static readonly SpecTable s_residual = Table.When(Type, "residual");
+        public static readonly SpecField<IReadOnlyList<SpecReader>> Layers = In(s_residual, required: true);
+        public static readonly SpecField<IReadOnlyList<SpecReader>> Shortcut = s_residual.Sections("shortcut", Table,
+            "Layers for the input before it is added; by default a projection, if the shapes differ.", maxCount: 200, shorthand: "type");
 
         /// <summary>Declares a field that holds layers.</summary>
         public static SpecField<IReadOnlyList<SpecReader>> In(SpecTable table, bool required) =>
@@ -97,15 +115,21 @@ public sealed record LayerSpec(string Type)
                 };
             case "max-pool" or "average-pool":
                 var kernel = reader.Read(Fields.PoolingKernel);
-                return layer with { Kernel = kernel, Stride = reader.Read(Fields.PoolingStride) ?? kernel };
+                var padding = reader.Read(Fields.PoolingPadding);
+                if (2 * padding > kernel)
+                    reader.Fault("padding", $"Must be at most half the kernel size, {kernel / 2}; got {padding}.");
+                return layer with { Kernel = kernel, Stride = reader.Read(Fields.PoolingStride) ?? kernel, Padding = padding };
             case "dropout":
                 return layer with { Rate = reader.Read(Fields.Rate) };
-            case "residual":
-                if (depth == 4)
-                    reader.Fault(null, "Residual blocks can be nested at most 4 deep.");
-                else
-                    return layer with { Layers = ReadAll(reader.Read(Fields.Layers), depth + 1) };
+            case "residual" when depth == 4:
+                reader.Fault(null, "Residual blocks can be nested at most 4 deep.");
                 break;
+            case "residual":
+                return layer with
+                {
+                    Layers = ReadAll(reader.Read(Fields.Layers), depth + 1),
+                    Shortcut = ReadAll(reader.Read(Fields.Shortcut), depth + 1) is { Count: > 0 } shortcut ? shortcut : null,
+                };
         }
         return layer;
     }

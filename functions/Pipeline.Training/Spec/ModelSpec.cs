@@ -32,6 +32,10 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Algorithm { get; init; }
 
+    /// <summary>One of <see cref="VisionModels.Names"/>, whose layers the planner adds; null for other models.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Architecture { get; init; }
+
     /// <summary>The settings of trees; null for other models.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal TreeSpec? Trees { get; init; }
@@ -43,7 +47,7 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
     private static readonly LayerSpec Flatten = new("flatten");
 
     /// <summary>The names of ready-made networks.</summary>
-    public static IReadOnlyList<string> Presets { get; } = ["logistic", "mlp", "lenet", "resnet-small"];
+    public static IReadOnlyList<string> Presets { get; } = ["logistic", "mlp", "lenet", "resnet-small", .. VisionModels.Names];
 
     internal static class Fields
     {
@@ -89,8 +93,10 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
         else if (preset is null && reader.Has("layers") && layers.Count == 0)
             reader.Fault("layers", "Must have at least one layer.");
         reader.End();
-        return new ModelSpec(preset is null ? layers : Preset(preset))
+        var architecture = VisionModels.Names.FirstOrDefault(name => name == preset);
+        return new ModelSpec(preset is null || architecture is not null ? layers : Preset(preset))
         {
+            Architecture = architecture,
             From = from,
             Freeze = freeze,
             Program = program,
@@ -126,6 +132,10 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
         if (ModelName.Fault(ModelName.Split(from).Name) is not null)
             reader.Fault("from", $"'{from}' is not a model name, such as digits, or a model version, such as digits/3.");
     }
+
+    /// <summary>The same model with the layers of its <see cref="Architecture"/>.</summary>
+    internal ModelSpec WithLayers() =>
+        this is { Architecture: { } name, Layers: [] } ? this with { Layers = TorchVisionLayers.Of(name) } : this;
 
     /// <summary>The layers of a ready-made network.</summary>
     internal static IReadOnlyList<LayerSpec> Preset(string name) => name switch

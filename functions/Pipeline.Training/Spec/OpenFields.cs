@@ -14,4 +14,5 @@ internal enum OpenFields
     IsTrial = 16,
 
     Workers = 32,
+    Slices = 64,
 }

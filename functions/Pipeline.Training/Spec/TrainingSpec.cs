@@ -69,6 +69,9 @@ public sealed record TrainingSpec(
     [JsonInclude]
     internal IReadOnlyList<string>? Requires { get; init; }
 
+    /// <summary>Whether any number of workers gives the same weights.</summary>
+    internal bool IsExact => Strategy.Type == StrategySpec.Synchronous && Exchange.Encoding == "fp32";
+
     /// <summary>The most workers that may take part in a round.</summary>
     public const int MostWorkers = 256;
 
@@ -108,7 +111,7 @@ public sealed record TrainingSpec(
         public static readonly SpecField<int?> Epochs = Table.Integer("epochs", 1, 100_000,
             "Passes over the data; rounds, if federated. By default chosen from the number of samples, with early stopping.");
         public static readonly SpecField<int?> Workers = Table.Integer("workers", 1, MostWorkers,
-            "Number of workers. By default 2, or 1 for a small dataset if that gives the same weights.");
+            "Number of workers. By default chosen by the job if any number gives the same weights; otherwise 2.");
         public static readonly SpecField<long> Seed = Table.Integer("seed", 0, long.MaxValue, 1, "Random seed.");
         public static readonly SpecField<IReadOnlyList<string>> Metrics = Training.Metrics.Declare(Table);
         public static readonly SpecField<SpecReader?> Stopping = Table.Section("earlyStopping", StoppingSpec.Fields.Table, "Early stopping; the best epoch's weights are retained.");
@@ -127,7 +130,8 @@ public sealed record TrainingSpec(
 
         public static readonly SpecTable OptionsTable = new();
         public static readonly SpecField<int?> Slices = OptionsTable.Integer("slices", 1, MostWorkers,
-            "Number of slices per batch, independent of the number of workers. By default 8, or as many as the workers need.");
+            "Number of slices per batch, independent of the number of workers. By default 8, or one per 8 images for torchvision's "
+                + "networks, or as many as the workers need.");
         public static readonly SpecField<int> CheckpointEvery = OptionsTable.Integer("checkpointEvery", 1, 10_000, 20, "Rounds between checkpoints in synchronous training.");
         public static readonly SpecField<SpecReader> Options = Table.SectionOrEmpty("options", OptionsTable, "Execution options.");
     }
@@ -146,6 +150,10 @@ public sealed record TrainingSpec(
             : new ModelSpec(ModelSpec.Preset(data?.Image is null ? "mlp" : "lenet"));
         if (model.Program is not null && data is not null && data.Features.Any(f => f.Embedding is not null))
             faults.Add(new SpecFault("/data/features", "A program cannot be combined with 'embedding'. Use 'categories'."));
+        if (model.Architecture is not null && data is { Image: { Channels: 3 } image })
+            data = data with { Image = VisionModels.WithDefaults(image) };
+        else if (model.Architecture is not null && data is not null)
+            faults.Add(new SpecFault("/data/image", $"'{model.Architecture}' is for colour images. Set data.image, with 'channels': 3."));
         var named = reader.Read(Fields.Metrics);
         var loss = reader.Read(Fields.Loss) ?? ImpliedLoss(reader, data?.Label, named);
         if (loss is null or "cross-entropy" && data is { Label.Classes.Count: 0 })
@@ -218,7 +226,7 @@ public sealed record TrainingSpec(
                 ClassWeights = classWeights,
                 Threshold = threshold,
                 ReplacesLabel = replacesLabel,
-                Open = open,
+                Open = slices is null && !federated ? open | OpenFields.Slices : open,
                 Requires = requires.Count > 0 ? requires : null,
             }
             : throw new SpecException(faults);

@@ -3,18 +3,13 @@ namespace Pipeline.Training;
 /// <summary>The distinct strings of the features that may be text. In a prepared piece they follow the samples.</summary>
 internal static class StoredStrings
 {
-    /// <summary>The bytes of a piece.</summary>
-    public static byte[] Append(Samples samples, DataSpec data, Dictionary<double, string> strings)
+    /// <summary>The numbers that stand for such strings in some samples.</summary>
+    public static IEnumerable<double> NumbersIn(Samples samples, DataSpec data) => data.Features.Index().Where(one => one.Item.MayBeText)
+        .SelectMany(feature => samples.Column(feature.Index)).Where(number => number != Category.Missing);
+
+    /// <summary>The strings of some numbers, as a piece has them.</summary>
+    public static byte[] ToBytes(HashSet<double> numbers, Dictionary<double, string> strings)
     {
-        var numbers = new HashSet<double>();
-        foreach (var (index, _) in data.Features.Index().Where(feature => feature.Item.MayBeText))
-        {
-            for (var row = 0; row < samples.Count; row++)
-                numbers.Add(samples.Numbers[(row * samples.Width) + index]);
-        }
-        numbers.Remove(Category.Missing);
-        if (numbers.Count == 0)
-            return samples.ToBytes();
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
         foreach (var number in numbers.Order())
@@ -22,7 +17,7 @@ internal static class StoredStrings
             writer.Write(number);
             writer.Write(strings[number]);
         }
-        return [.. samples.ToBytes(), .. stream.GetBuffer().AsSpan(0, (int)stream.Length)];
+        return stream.ToArray();
     }
 
     /// <summary>Adds the strings that start at an offset of a piece.</summary>

@@ -6,25 +6,30 @@ namespace Pipeline.EndToEnd.Fixtures;
 /// <summary>Runs the Python scripts of this project, which exit with 3 if a package is missing.</summary>
 internal static class PythonScript
 {
-    private const string Missing = "This test needs Python with xarray, netCDF4 and Pillow; name it in PIPELINE_TEST_PYTHON.";
+    public static Task RunAsync(string name, params string[] arguments) =>
+        RunAsync(("PIPELINE_TEST_PYTHON", "xarray, netCDF4 and Pillow"), name, arguments);
 
-    public static async Task RunAsync(string name, params string[] arguments)
+    public static Task RunWithTorchVisionAsync(string name, params string[] arguments) =>
+        RunAsync(("PIPELINE_TEST_TORCHVISION", "torchvision, safetensors and onnxruntime"), name, arguments);
+
+    private static async Task RunAsync((string Variable, string Packages) needs, string name, string[] arguments)
     {
+        var missing = $"This test needs Python with {needs.Packages}; name it in {needs.Variable}.";
         var script = Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", name);
-        var interpreter = Environment.GetEnvironmentVariable("PIPELINE_TEST_PYTHON") ?? "python3";
+        var interpreter = Environment.GetEnvironmentVariable(needs.Variable) ?? "python3";
         using var python = new Process();
-        python.StartInfo = new(interpreter, [script, .. arguments]) { RedirectStandardError = true };
+        python.StartInfo = new(interpreter, ["-B", script, .. arguments]) { RedirectStandardError = true };
         try
         {
             python.Start();
         }
         catch (Win32Exception e)
         {
-            Requires.That(false, $"{Missing} {e.Message}");
+            Requires.That(false, $"{missing} {e.Message}");
         }
         var errors = await python.StandardError.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(5));
         await python.WaitForExitAsync();
-        Requires.That(python.ExitCode != 3, Missing);
+        Requires.That(python.ExitCode != 3, missing);
         Assert.True(python.ExitCode == 0, errors);
     }
 }

@@ -60,6 +60,9 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
 
     public int Kills => _kills;
 
+    /// <summary>A second class of activities; null for none.</summary>
+    public Type? OtherActivities { get; init; }
+
     /// <summary>Whether each activity gets a new instance.</summary>
     public bool IsAlwaysCold { get; set; }
 
@@ -199,9 +202,9 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
 
     private async Task<string> InvokeAsync(IServiceProvider instance, string name, object input)
     {
-        var method = typeof(TActivities).GetMethod(name)!;
+        var method = OtherActivities?.GetMethod(name) ?? typeof(TActivities).GetMethod(name)!;
         var received = PayloadCodec.Converter.Deserialize(PayloadCodec.Converter.Serialize(input), input.GetType());
-        var task = (Task)method.Invoke(ActivatorUtilities.CreateInstance<TActivities>(instance), [received, _shutdown.Token])!;
+        var task = (Task)method.Invoke(ActivatorUtilities.CreateInstance(instance, method.DeclaringType!), [received, _shutdown.Token])!;
         await task;
         return PayloadCodec.Converter.Serialize(method.ReturnType.GetProperty("Result")?.GetValue(task)) ?? "null";
     }

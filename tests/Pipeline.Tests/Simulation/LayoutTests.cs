@@ -59,7 +59,7 @@ public sealed class LayoutTests
         group.Save(Stream.Null);
         group.Show(Stream.Null, fields: true);
 
-        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / (double)InstancePool.HostBytes(plan, new(1, 1, 1)), 0.9, 1.1);
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / (double)LayoutMemory.HostBytes(plan, new(1, 1, 1)), 0.9, 1.1);
     }
 
     [Theory]

@@ -145,7 +145,7 @@ public sealed class AveragingTests : IDisposable
         var first = TrainState.First(job.Spec, job.Network);
         using var replica = new Replica(job.Spec, job.Network, first);
         using var worker = new WarmWorker();
-        worker.Shards[shard] = await _training.SamplesAsync(job, shard);
+        worker.Shards[shard] = new LoadedShard(job, shard, await _training.SamplesAsync(job, shard));
         RoundCompute.Contribute(job, replica, worker, shard, shard + 1, CancellationToken.None);
         return replica.State().Weights;
     }

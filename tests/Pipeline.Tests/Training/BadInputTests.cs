@@ -174,11 +174,9 @@ public sealed class BadInputTests : IDisposable
     {
         var data = new DataSpec("d", [], new ImageSpec("p", 1_024, 1_024, 3), new LabelSpec("l", ["0", "1"], false), null, null, 0.1, false);
 
-        var tasks = TrainingPlanner.Pack([.. Enumerable.Range(0, 4).Select(i => Group(i, 40))], data, false).ToList();
+        var tasks = TrainingPlanner.Pack([.. Enumerable.Range(0, 4).Select(i => Group(i, 10))], data, false).ToList();
 
-        Assert.Equal([80, 80], tasks.Select(t => t.Rows()));
-        Assert.Null(TrainingPlanner.FaultOf([Group(0, 600)], data));
-        Assert.StartsWith("A row group of d/part-0.parquet has 700 rows, which become 2.1 GB of samples", TrainingPlanner.FaultOf([Group(0, 700)], data), StringComparison.Ordinal);
+        Assert.Equal([20, 20], tasks.Select(t => t.Rows()));
 
         static DataFile Group(int number, long rows) => new("d/part-0.parquet", "e", [number], number * rows, rows, rows, []);
     }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Pipeline.Jobs;
 using Pipeline.Training;
 
 namespace Pipeline.Tests.Training;
@@ -141,18 +142,15 @@ public sealed class EstimatorTests : IDisposable
     public async Task Train_BeyondTheMemory_IsRefusedWithASampleThatFits()
     {
         _training.Write("d", Mixed);
-        var trainer = new EstimatorTrainer(_training.Get<SampleStore>(), _training.Get<TrainingBlobs>(), TimeProvider.System)
-        {
-            MemoryLimit = 300_000,
-        };
+        var pool = new InstancePool(1, 1, 1, Memory: 600_000);
         var whole = await _training.StartAsync(Spec(Trees), "whole");
 
-        var refused = await Assert.ThrowsAsync<TrainingException>(() => trainer.TrainAsync(whole, _ => { }, s_ct));
+        var refused = Assert.Throws<TrainingException>(() => EstimatorMemory.CountWorkers(whole, pool));
 
         Assert.Contains("data.sample (--sample) to 0.33.", refused.Advice, StringComparison.Ordinal);
         var sampled = await _training.StartAsync(Spec(Trees, data: """, "sample": 0.33 """), "sampled");
         Assert.InRange(sampled.Index.TrainingCount() + sampled.Index.ValidationCount(), 900, 1_100);
-        Assert.Equal(20, (await trainer.TrainAsync(sampled, _ => { }, s_ct)).Epoch);
+        Assert.Equal(1, EstimatorMemory.CountWorkers(sampled, pool));
     }
 
     [Fact]

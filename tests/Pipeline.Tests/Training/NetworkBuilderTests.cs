@@ -58,6 +58,12 @@ public class NetworkBuilderTests
         """[{ "type": "conv2d", "filters": 2 }, "tanh", { "type": "conv2d", "filters": 3, "kernel": 1, "stride": 2, "padding": 1 }, "flatten", "linear"]""",
         """["flatten", "layer-norm", { "type": "linear", "units": 6 }, "leaky-relu", "batch-norm", "linear"]""",
         """[{ "type": "residual", "layers": [{ "type": "conv2d", "filters": 2, "padding": 1, "stride": 2 }, "tanh"] }, "flatten", "linear"]""",
+        """
+        [{ "type": "max-pool", "kernel": 3, "stride": 2, "padding": 1 }, "relu6",
+         { "type": "residual", "layers": [{ "type": "conv2d", "filters": 2, "padding": 1 }],
+           "shortcut": [{ "type": "conv2d", "filters": 2, "kernel": 1 }, "tanh"] },
+         { "type": "average-pool", "padding": 1 }, "flatten", "linear"]
+        """,
         """["flatten", { "type": "dropout", "rate": 0.3 }, { "type": "linear", "units": 4 }, "tanh", { "type": "residual", "layers": [{ "type": "linear", "units": 4 }, "tanh"] }, "linear"]""",
     ];
 

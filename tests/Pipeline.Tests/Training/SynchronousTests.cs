@@ -110,9 +110,9 @@ public sealed class SynchronousTests : IDisposable
             "adam" => optim.Adam(network.parameters(), o.LearningRate),
             _ => optim.AdamW(network.parameters(), o.LearningRate, weight_decay: o.WeightDecay),
         };
-        using var worker = new WarmWorker();
+        var shards = new Samples[job.SliceCount];
         for (var slice = 0; slice < job.SliceCount; slice++)
-            worker.Shards[slice] = await _training.SamplesAsync(job, slice);
+            shards[slice] = await _training.SamplesAsync(job, slice);
         for (var round = 0; round < rounds; round++)
         {
             var (inputs, targets) = (new List<float>(), new List<float>());
@@ -123,8 +123,8 @@ public sealed class SynchronousTests : IDisposable
                 for (var slice = 0; slice < job.SliceCount; slice++)
                 {
                     var size = DataIndex.SliceSize(job.Spec, slice);
-                    var order = RoundCompute.Order(job, worker, slice, epoch);
-                    var (i, t) = job.Batches.Make(worker.Shards[slice], order.Skip(batch * size).Take(size).ToArray(), slice, epoch);
+                    var order = job.Shuffle(shards[slice].Count, epoch, slice);
+                    var (i, t) = job.Batches.Make(shards[slice], order.Skip(batch * size).Take(size).ToArray(), slice, epoch);
                     inputs.AddRange(i);
                     targets.AddRange(t);
                 }

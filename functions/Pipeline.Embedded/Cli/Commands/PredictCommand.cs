@@ -27,6 +27,8 @@ internal sealed class PredictCommand : Verb
         _score.Add("--probability-of", "CLASS", "probabilityOf", "Add the probability of this class");
         _score.AddFlag("--probabilities", "probabilities", "Add the probability of each class");
         _score.AddFlag("--explain", "explain", "Add the features that moved each prediction most");
+        _score.AddFlag("--features", "features", "Write a network's features, to train another model on, instead of its inputs");
+        _score.AddFlag("--drop-inputs", "dropInputs", "Leave out the columns that the model reads");
         _score.Add("--on-drift", "ACTION", "onDrift", "If the rows differ from the training rows: warn, notify or fail [default: warn]");
         _score.Add("--drift-tolerance", "SHARE", "driftTolerance",
             "The allowed increase in a column's share of unusual values [default: 0.05]", SpecOptions.NumberOrText);
@@ -48,7 +50,11 @@ internal sealed class PredictCommand : Verb
         var model = await ModelsCommand.FindAsync(app.Client, parsed.GetRequiredValue(_model), context.Interrupted);
         var version = ModelText.InUse(model).Version;
         var document = JsonObject.Create(rows.Document)!;
-        document["score"] = _score.ApplyTo(new JsonObject { ["model"] = model.Name, ["version"] = version }, parsed);
+        var score = _score.ApplyTo(new JsonObject { ["model"] = model.Name, ["version"] = version }, parsed);
+        var wouldPrintImages = target is { Format: OutputFormat.Table, File: null } && rows.LocalTables is [{ Local.Images.Count: > 0 }];
+        if (wouldPrintImages || score.ContainsKey("features"))
+            score["dropInputs"] = true;
+        document["score"] = score;
         var json = Encoding.UTF8.GetBytes(document.ToJsonString());
         var spec = rows with { Json = json, Document = SpecJson.Parse(json), Updates = DataUpdates.None };
 

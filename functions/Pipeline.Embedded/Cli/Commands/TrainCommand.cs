@@ -14,7 +14,8 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class TrainCommand : Verb
 {
     private readonly Argument<string> _file = new("FILE") { Description = "A table file, a folder or quoted glob of them, or a dataset" };
-    private readonly Option<string?> _label = Text("--label", "COLUMN", "The column to predict, or a SQL expression");
+    private readonly Option<string?> _label =
+        Text("--label", "COLUMN", "The column to predict, or a SQL expression; for images, their folder");
     private readonly Option<string?> _name = Text("--name", "MODEL", "The model's name [default: the file's name]");
     private readonly Option<string?> _features = Text("--features", "COLUMNS", "The input columns, e.g. age,fare [default: all others]");
     private readonly Option<string?> _exclude = Text("--exclude", "COLUMNS", "Columns to leave out, such as IDs");
@@ -25,7 +26,10 @@ internal sealed class TrainCommand : Verb
     private readonly Option<string?> _group = Text("--validation-group", "COLUMN", "Hold out whole groups, such as customers");
     private readonly Option<string?> _loss = Text("--loss", "LOSS", "cross-entropy for classes; mse or huber for a regression");
     private readonly Option<string?> _model =
-        Text("--model", "KIND", "trees, linear, mlp (a network), or best to try all three [default: mlp]");
+        Text("--model", "KIND", "trees, linear, mlp (a network), or best to try all three; for photos, resnet18 [default: mlp]");
+    private readonly Option<string?> _weights = Text("--weights", "FILE", "A safetensors file with pretrained weights to fine-tune");
+    private readonly Option<int?> _freeze = CommonArguments.Number("--freeze", "N", "Leading layers that keep those weights", 0, 200);
+    private readonly ImageOptions _images = new();
     private readonly Option<string?> _text = Text("--text", "COLUMNS", "Columns of free text [default: detected, except for mlp]");
     private readonly Option<string?> _sample = Text("--sample", "FRACTION", "Use only a random fraction of the rows, e.g. 0.1");
     private readonly Option<int?> _rounds =
@@ -40,16 +44,20 @@ internal sealed class TrainCommand : Verb
         : base("train", "Train a model that predicts one column of a file from the others, and show its metrics")
     {
         Arguments.Add(_file);
-        _label.Required = true;
         foreach (var option in new Option[] { _label, _name, _features, _exclude, _where, _validation, _loss, _model, _epochs })
             Options.Add(option);
-        foreach (var option in new Option[] { _time, _group, _rounds, _text, _sample, _seed })
+        foreach (var option in new Option[] { _time, _group, _rounds, _text, _sample, _seed, _weights, _freeze })
             Options.Add(option);
         _fields = new SpecOptions(this);
         _fields.Add("--class-weights", "balanced", "classWeights", "Give rare classes as much weight as frequent ones");
         _fields.Add("--threshold", "[CLASS=]RULE", "threshold",
             "When to predict one of two classes: a probability, or f1 or balanced-accuracy to choose it", Threshold);
         _fields.AddFlag("--replace-label", "replaceLabel", "Let an existing model predict another label from now on");
+        _fields.Add("--batch-size", "N", "batchSize", "A network's samples per step [default: automatic]", SpecOptions.NumberOrText);
+        _fields.Add("--slices", "N", "options", "Parts of a batch; more need less memory [default: automatic]",
+            text => new JsonObject { ["slices"] = SpecOptions.NumberOrText(text) });
+        _fields.Add("--workers", "N", "workers", "A network's workers [default: automatic]", SpecOptions.NumberOrText);
+        _images.AddTo(this);
         _table.AddTo(this, briefly: true);
     }
 
@@ -58,6 +66,7 @@ internal sealed class TrainCommand : Verb
         ("train passengers.csv --label survived", "train the model 'passengers'"),
         ("train passengers.csv --label survived --model best", "keep the best of a linear model, trees and a network"),
         ("train sales.csv --label units --exclude id --validation-time day", "validate on the latest rows"),
+        ("train photos/ --model resnet18 --weights resnet18.safetensors", "fine-tune on a folder of photos for each class"),
     ];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
@@ -68,12 +77,19 @@ internal sealed class TrainCommand : Verb
         var name = parsed.GetValue(_name) ?? ModelName.From(stem);
         if (ModelName.Fault(name) is { } fault)
             throw new CliException(CliFault.Usage(fault));
-        var json = Encoding.UTF8.GetBytes(_fields.ApplyTo(Spec(parsed, name, rows.Datasets()[0]), parsed).ToJsonString());
+        var weights = FindWeights(parsed, context);
+        var document = _fields.ApplyTo(Spec(parsed, name, rows.Datasets()[0]), parsed);
+        _images.ApplyTo(document["data"]!.AsObject(), rows, parsed.GetValue(_model), parsed, context);
+        if (document["data"]!["label"] is null)
+            throw new CliException(CliFault.Usage("Option '--label' is required.", "Name the column to predict."));
+        var json = Encoding.UTF8.GetBytes(document.ToJsonString());
         var spec = rows with { Json = json, Document = SpecJson.Parse(json), IsQuery = false };
 
         await using var app = await context.ConnectAsync();
         await TorchDownload.EnsureAsync(context, app, spec);
         await NearbyData.UploadMissingAsync(context, app.Client, spec);
+        if (weights is not null)
+            await new DatasetUploader(app.Client).UploadFileAsync(weights, WeightsFolder(name), context);
         context.Interrupted.ThrowIfCancellationRequested();
         var accepted = await app.Client.SubmitAsync(json, CancellationToken.None);
         var job = await JobRunner.WaitOrCancelAsync(context, app, accepted.Id);
@@ -82,6 +98,8 @@ internal sealed class TrainCommand : Verb
         if (spec.TrainedPreset == Algorithms.Best)
             await TrainingText.NoteCandidatesAsync(context, app.Client, job);
         ModelText.Answer(context, model);
+        foreach (var notice in job.Output.Warnings ?? [])
+            context.Note(Shown.Text(notice));
         await TrainingText.NoteTrainedAsync(context, app.Client, job, name);
         if (model.Promoted is { } promoted)
             context.Note($"Version {promoted} is still the default. To change that: models promote {name}/{version}");
@@ -111,7 +129,7 @@ internal sealed class TrainCommand : Verb
             ("validation", Validation(parsed)));
         return Given(
             ("kind", "training"), ("name", name), ("output", name), ("data", data), ("seed", parsed.GetValue(_seed)),
-            ("model", Model(parsed)), ("loss", parsed.GetValue(_loss)), ("epochs", parsed.GetValue(_epochs)));
+            ("model", Model(parsed, name)), ("loss", parsed.GetValue(_loss)), ("epochs", parsed.GetValue(_epochs)));
     }
 
     private JsonObject? Validation(ParseResult parsed)
@@ -123,20 +141,35 @@ internal sealed class TrainCommand : Verb
         return validation.Count > 0 ? validation : null;
     }
 
-    private JsonNode? Model(ParseResult parsed)
+    private JsonNode? Model(ParseResult parsed, string name)
     {
         var model = parsed.GetValue(_model);
         string[] known = [.. Algorithms.All, .. ModelSpec.Presets];
         if (model is not null && !known.Contains(model))
         {
-            var advice = Algorithms.Alternative(model) ?? "Use best, trees, linear, mlp or logistic.";
+            var advice = Algorithms.Alternative(model) ?? "Use best, trees, linear, mlp or logistic. For photos, use resnet18.";
             throw new CliException(CliFault.Usage($"There is no --model '{Shown.Text(model)}'. {advice}"));
         }
-        if (parsed.GetValue(_rounds) is not { } rounds)
-            return model;
-        return model is Algorithms.Trees or Algorithms.Best
-            ? Given(("preset", model), ("rounds", rounds))
-            : throw new CliException(CliFault.Usage("--rounds is for --model trees or best. A network has --epochs."));
+        var rounds = parsed.GetValue(_rounds);
+        if (rounds is not null && model is not (Algorithms.Trees or Algorithms.Best))
+            throw new CliException(CliFault.Usage("--rounds is for --model trees or best. A network has --epochs."));
+        var weights = parsed.GetValue(_weights) is { } file ? $"{WeightsFolder(name)}/{Path.GetFileName(file)}" : null;
+        var fields = Given(("preset", model), ("rounds", rounds), ("weights", weights), ("freeze", parsed.GetValue(_freeze)));
+        return fields.Count > 1 ? fields : model;
+    }
+
+    private static string WeightsFolder(string model) => $"{model}-weights";
+
+    private LocalDataset? FindWeights(ParseResult parsed, CliContext context)
+    {
+        if (parsed.GetValue(_weights) is not { } file)
+            return parsed.GetValue(_freeze) is null ? null : throw new CliException(CliFault.Usage("--freeze needs --weights."));
+        if (parsed.GetValue(_model) is null)
+            throw new CliException(CliFault.Usage($"--weights needs the network's --model: {string.Join(", ", VisionModels.Names)}."));
+        return file.EndsWith(".safetensors", StringComparison.OrdinalIgnoreCase)
+            ? LocalDataset.Read(file, context.Environment.WorkingFolder)
+            : throw new CliException(CliFault.InvalidInput($"{file} is not a .safetensors file.",
+                "Convert it in Python: safetensors.torch.save_file(torch.load(path), 'weights.safetensors')."));
     }
 
     private double? Sample(ParseResult parsed)

@@ -12,6 +12,9 @@ internal static class ImageFolder
     // A row group is read as a whole.
     private const long GroupBytes = 32 << 20;
 
+    // A task of a network scores at least one row group.
+    private const int GroupRows = 200;
+
     private static readonly string[] s_extensions = [".png", ".jpg", ".jpeg", ".webp", ".gif", ".bmp"];
     private static readonly DataField s_image = new("image", typeof(byte[]), isNullable: false);
     private static readonly DataField s_label = new("label", typeof(string), isNullable: true);
@@ -46,6 +49,10 @@ internal static class ImageFolder
         return new LocalDataset.DataFile(path, Path.GetFileName(path), new FileInfo(path).Length);
     }
 
+    /// <summary>The split folders of some images; empty if they have none.</summary>
+    public static List<string> SplitsOf(IReadOnlyList<LocalDataset.DataFile> images) =>
+        HasSplits(images) ? [.. images.Select(image => image.Path.Split('/')[0]).Distinct()] : [];
+
     // 'train' alone may be a class, beside 'car'.
     private static bool HasSplits(IReadOnlyList<LocalDataset.DataFile> images)
     {
@@ -66,7 +73,9 @@ internal static class ImageFolder
         for (var first = 0; first < images.Count;)
         {
             var (group, bytes) = (new List<byte[]>(), 0L);
-            for (; first + group.Count < images.Count && (group.Count == 0 || bytes + images[first + group.Count].Length <= GroupBytes); bytes += group[^1].Length)
+            var end = Math.Min(images.Count, first + GroupRows);
+            for (; first + group.Count < end && (group.Count == 0 || bytes + images[first + group.Count].Length <= GroupBytes);
+                bytes += group[^1].Length)
                 group.Add(await PortableFile.ReadAllBytesAsync(images[first + group.Count].FullPath));
             using var rows = writer.CreateRowGroup();
             var paths = images.Skip(first).Take(group.Count).Select(i => i.Path).ToList();

@@ -14,6 +14,9 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     /// <summary>Files of the folder that are no data, by their paths.</summary>
     public IReadOnlyList<string> Others { get; init; } = [];
 
+    /// <summary>The images that its one file was packed from; empty if it is not an <see cref="ImageFolder"/>.</summary>
+    public IReadOnlyList<DataFile> Images { get; init; } = [];
+
     /// <summary>Whether the files were selected by a glob.</summary>
     public bool IsGlob { get; init; }
 
@@ -204,7 +207,13 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         var visible = all.Where(f => !f.IsHidden).ToLookup(
             f => IsData(f.FullPath) || (f.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{f.Path}")));
         if (!visible[true].Any() && ImageFolder.Among([.. visible[false]]) is { Count: > 0 } images)
-            return new LocalDataset(shown, [ImageFolder.Pack(images)]) { Others = [.. visible[false].Except(images).Select(f => f.Path)] };
+        {
+            return new LocalDataset(shown, [ImageFolder.Pack(images)])
+            {
+                Images = images,
+                Others = [.. visible[false].Except(images).Select(f => f.Path)],
+            };
+        }
         // A Delta table comes with its log, which tells which files count.
         return new LocalDataset(shown, [.. visible[true], .. visible[true].Any() || all.Exists(f => f.IsLog) ? all.Where(f => f.IsLog && !Path.GetFileName(f.Path).StartsWith('.')) : []])
         {
