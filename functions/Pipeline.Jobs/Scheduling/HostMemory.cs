@@ -14,8 +14,16 @@ internal static class HostMemory
     /// <exception cref="InvalidOperationException">The setting is invalid.</exception>
     public static void Configure(IConfiguration configuration)
     {
-        if (Read(configuration) is > 0 and var bytes) InstanceMemory.Shared.ProcessBytes = Resources.OfMachine.Memory - bytes;
+        if (Read(configuration) is not (> 0 and var bytes)) return;
+        InstanceMemory.Shared.ProcessBytes = LeftBy(bytes, Resources.OfMachine.Memory, GC.GetGCMemoryInfo().HighMemoryLoadThresholdBytes);
     }
+
+    /// <summary>
+    /// What the host leaves to this process. In a container, .NET counts three quarters of the memory as available, and the host may use
+    /// the rest. The whole shows only in the threshold of high load, which is nine tenths of it.
+    /// </summary>
+    public static long LeftBy(long host, long available, long highLoad) =>
+        available < highLoad ? Math.Min(available, (highLoad / 9 * 10) - host) : available - host;
 
     private static long Read(IConfiguration configuration) => configuration[Setting] switch
     {

@@ -74,7 +74,7 @@ internal static class EstimatorMemory
         throw new TrainingException(
             $"For the model '{spec.Model.Algorithm}', {rows:N0} rows need about {Size(forModel + shared + ofEach)} of memory. "
                 + $"It can use {ReadReport.Plural(max, "worker")} with {Size(limit)}.",
-            string.Create(CultureInfo.InvariantCulture, $"Train on a random sample: set data.sample (--sample) to {fraction:G2}. ")
+            string.Create(CultureInfo.InvariantCulture, $"Train on a random sample: set data.sample to {fraction:G2}. ")
                 + $"Or use larger instances, {other}, or the model 'mlp', which streams the rows.");
     }
 

@@ -147,7 +147,7 @@ public sealed class EstimatorTests : IDisposable
 
         var refused = Assert.Throws<TrainingException>(() => EstimatorMemory.CountWorkers(whole, pool));
 
-        Assert.Contains("data.sample (--sample) to 0.33.", refused.Advice, StringComparison.Ordinal);
+        Assert.Contains("data.sample to 0.33.", refused.Advice, StringComparison.Ordinal);
         var sampled = await _training.StartAsync(Spec(Trees, data: """, "sample": 0.33 """), "sampled");
         Assert.InRange(sampled.Index.TrainingCount() + sampled.Index.ValidationCount(), 900, 1_100);
         Assert.Equal(1, EstimatorMemory.CountWorkers(sampled, pool));

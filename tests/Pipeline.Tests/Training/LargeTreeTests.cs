@@ -69,7 +69,8 @@ public sealed class LargeTreeTests : IDisposable
         _training.Write("d", $"select i as y{string.Concat(Enumerable.Range(0, 50).Select(n => $", i as x{n}"))} from range(9) r(i)");
         var plan = await _training.PlanAsync(Spec("y"));
         plan = plan with { IsStreamed = true, Tasks = [new([plan.Tasks[0].Files[0] with { Rows = rows }], ForValidation: false)] };
-        var pool = new InstancePool(members, members, 1, new InstanceMemory((2L << 30) - HostMemory.OnAzure).Capacity);
+        var memory = HostMemory.LeftBy(HostMemory.OnAzure, available: 1_536L << 20, highLoad: 1_843L << 20);
+        var pool = new InstancePool(members, members, 1, new InstanceMemory(memory).Capacity);
 
         var refusal = Record.Exception(() => EstimatorMemory.Check(plan, pool));
 

@@ -105,7 +105,8 @@ public sealed class VisionModelTests : IDisposable
     public async Task Plan_OnAnInstanceOfAzure_FitsOrNamesTheRemedy(string fields, string? remedy)
     {
         var plan = await _training.PlanAsync(Spec("resnet18", fields, side: 224));
-        var pool = new InstancePool(1, 4, 1, new InstanceMemory((2L << 30) - HostMemory.OnAzure).Capacity);
+        var memory = HostMemory.LeftBy(HostMemory.OnAzure, available: 1_536L << 20, highLoad: 1_843L << 20);
+        var pool = new InstancePool(1, 4, 1, new InstanceMemory(memory).Capacity);
 
         var refusal = Record.Exception(() => NetworkMemory.Check(plan, plan.BuildNetwork(new TrainingPrograms([]))!, pool));
 
