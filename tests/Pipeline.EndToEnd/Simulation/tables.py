@@ -69,7 +69,7 @@ def series(folder: Path) -> None:
     """Two files of several slabs each, whose values count their cells."""
     for year, version in (2020, "NETCDF4"), (2021, "NETCDF3_64BIT"):
         days = pd.date_range(f"{year}-01-01", periods=8)
-        cells = np.arange(8 * 400 * 500, dtype="f4").reshape(8, 400, 500)
+        cells: np.ndarray = np.arange(8 * 400 * 500, dtype="f4").reshape(8, 400, 500)
         data = xr.Dataset({"t": (("time", "y", "x"), cells), "depth": ("level", [1, 2])}, {"time": days})
         options: Any = {"format": version, "encoding": {"t": {"zlib": True, "chunksizes": (2, 150, 500)}} if year == 2020 else {}}
         data.to_netcdf(folder / f"{year}.nc", **options)

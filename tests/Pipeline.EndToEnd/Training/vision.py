@@ -51,7 +51,8 @@ def check(folder: Path, name: str, pixels: torch.Tensor) -> None:
     model.load_state_dict(trained)
     # One step of Adam moves each weight by about the learning rate, but for the frozen first layer.
     moved = [(weight - start[key]).abs().max().item() for key, weight in list(model.named_parameters())[:-2]]
-    assert moved[0] == 0 and 1e-4 < max(moved) < 1e-3, moved
+    assert moved[0] == 0
+    assert 1e-4 < max(moved) < 1e-3, moved
     features: list[torch.Tensor] = []
     list(model.modules())[-1].register_forward_pre_hook(lambda _, inputs: features.append(inputs[0]))
     probabilities = model(normalized(pixels)).softmax(1)
