@@ -22,12 +22,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>The same, but sharing nothing with the statement that this one may be of.</summary>
     internal DatasetCatalog ForOtherStatement() => With(new RelationCatalog(store, listing.Log));
 
-    /// <summary>Completes the deletion of a dataset if its writer has died, and returns the last version of its log.</summary>
+    /// <summary>Ends a dataset's deletion or reservation if its writer has died, and returns the last version of its log.</summary>
     internal async Task<DeltaSnapshot?> RecoverAsync(string dataset, CancellationToken ct)
     {
         var deletion = new TableDeletion(store, listing, Time);
         var last = await Log.FindLastAsync(dataset, ct);
-        if (last is not { IsDeleted: true } || !deletion.IsAbandoned(last)) return last;
+        if (last is not { IsDeleted: true } || !await deletion.NeedsTakeoverAsync(last, ct)) return last;
         await deletion.FinishAsync(last, ct);
         return await Log.FindLastAsync(dataset, ct);
     }

@@ -93,8 +93,17 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         if (await MarkAsync(marked.Dataset, marked, scope, ct) is { } mine) await RemoveAsync(mine, ct, marked.CommittedAt);
     }
 
-    /// <summary>Whether a mark is that of a deletion whose writer has died.</summary>
-    public bool IsAbandoned(DeltaSnapshot marked) => NameReservations.HolderOf(marked) is null && IsSilent(marked);
+    /// <summary>Whether a mark is that of a deletion whose writer has died, or an idle reservation that holds up a copied blob.</summary>
+    public async Task<bool> NeedsTakeoverAsync(DeltaSnapshot marked, CancellationToken ct)
+    {
+        if (!IsSilent(marked)) return false;
+        if (NameReservations.HolderOf(marked) is not { } holder) return true;
+        var record = await _log.Transactions.FindAsync(holder, ct);
+        if (record is not null && (record.State == TransactionState.Committed || _log.Transactions.IsActive(record))) return false;
+        var files = await CopyPins.Of(store).ListOwnAsync(marked.Dataset, null, ct);
+        return files.Select(file => file.Path).Except(marked.LoggedObjects())
+            .Any(path => !DatasetFolders.IsHiddenFile(path) && !DatasetFolders.IsTableFile(path));
+    }
 
     /// <summary>Says that a dataset is being deleted: from now on nobody sees it.</summary>
     /// <returns>The mark; null where another writer was quicker.</returns>

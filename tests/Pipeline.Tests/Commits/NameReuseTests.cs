@@ -125,6 +125,26 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.DoesNotContain(table, jobs.Body, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("wanted", true, "2")]
+    [InlineData("unwanted", false, "1")]
+    public async Task Name_ThatAnIdleTransactionHasReserved_IsFreedOnlyForACopiedBlob(string table, bool isCopied, string expected)
+    {
+        using var duck = new DuckDb();
+        var (local, source) = (Path.Combine(_cluster.Lake, $"{table}.parquet"), new DeliveryFolder(_cluster, $"{table}_old"));
+        duck.Write("select 1 n", local);
+        await source.CopyAsync("plain.parquet", await File.ReadAllBytesAsync(local));
+        await source.LoadAsync();
+        await _sql.RunAsync("begin", $"alter table {table}_old rename to {table}");
+        _cluster.Clock.Advance(TimeSpan.FromMinutes(2));
+        var folder = new DeliveryFolder(_cluster, table);
+
+        await (isCopied ? folder.DeliverAsync("a.csv", "n\n2\n") : folder.LoadAsync());
+
+        Assert.Equal(isCopied, await _sql.TryAsync("commit") is Reply.Failed);
+        Assert.Equal(expected, await new ClusterSession(_cluster).RunAsync($"from {table}"));
+    }
+
     [Fact]
     public async Task Deletion_ThatIsMinutesLate_LeavesTheNextViewOfItsNameAlone()
     {
