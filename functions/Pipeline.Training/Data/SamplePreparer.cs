@@ -17,6 +17,8 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
     /// <exception cref="TrainingException">A row cannot be learnt from.</exception>
     public async Task<DataReport> PrepareAsync(TrainingPlan plan, JobRun run, int number, CancellationToken cancellationToken)
     {
+        if (plan.IsStreamed)
+            LargeArrays.Collect();
         var spec = plan.Spec;
         var task = plan.Tasks[number];
         var sorted = new Sorted(spec, number, plan.IsStreamed);

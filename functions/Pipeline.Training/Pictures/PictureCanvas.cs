@@ -65,10 +65,12 @@ internal sealed class PictureCanvas : IDisposable
     {
         using var bitmap = new SKBitmap(image.Width, image.Height, SKColorType.Rgba8888, SKAlphaType.Opaque);
         var plane = image.Width * image.Height;
+        using var pixmap = bitmap.PeekPixels();
+        var pixels = pixmap.GetPixelSpan<byte>();
         for (var i = 0; i < plane; i++)
         {
             var (red, green, blue) = image.Channels == 1 ? (values[i], values[i], values[i]) : (values[i], values[i + plane], values[i + (2 * plane)]);
-            bitmap.SetPixel(i % image.Width, i / image.Width, new SKColor(red, green, blue));
+            (pixels[4 * i], pixels[(4 * i) + 1], pixels[(4 * i) + 2], pixels[(4 * i) + 3]) = (red, green, blue, byte.MaxValue);
         }
         _surface.Canvas.DrawBitmap(bitmap, SKRect.Create(x, y, width, height), new SKSamplingOptions(SKFilterMode.Nearest));
     }
