@@ -154,7 +154,9 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         await held.Sent;
         _cluster.Clock.Advance(TimeSpan.FromMinutes(2));
 
-        await _sql.RunAsync("drop view shown", "create view shown as select 2 n");
+        // The task hub has taken the statement over from its request.
+        await _cluster.SkipWaitsAsync(Poll.ValueAsync(() => PathsOf("shown"), paths => !paths.Contains("shown/_view.json")));
+        await _sql.RunAsync("create view shown as select 2 n");
         held.Release();
         await dropping;
 
