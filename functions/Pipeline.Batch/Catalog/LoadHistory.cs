@@ -16,7 +16,7 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
         var rows = unloaded.Select(entry => entry.ToView())
             .Select(file => (object?[])[file.Path, null, null, file.Since, "not loaded", $"{file.Reason} {file.Remedy}"]);
         if (table is null || !TableRules.IsMaintained(table)) return rows;
-        var defects = FileRecords.DefectsOf(table).ToLookup(one => one.File.Name, one => one.Defect.Explain(table.Dataset));
+        var defects = FileRecords.DefectsOf(table).ToLookup(one => one.File.Name, one => one.Defect.Explain(table.Dataset, one.File));
         var loaded = FileRecords.Of(table).Values.Concat(await FileRecords.InFilesAsync(datasets.Store, table, table.Files.Values, ct));
         return rows.UnionBy(loaded.Select(file => RowOf(file, [.. defects[file.Name]])), row => row[0]);
     }, ct);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
@@ -5,50 +6,70 @@ namespace Pipeline.Batch;
 /// <summary>The <see cref="FileRecord"/>s that a COPY INTO commits with its rows.</summary>
 internal sealed record RecordChanges(List<string> Removed, List<FileRecord> Stored)
 {
-    /// <summary>Whether the tasks add those of <see cref="DefectiveFiles"/>, because no file was read before the load.</summary>
+    /// <summary>Whether the tasks add <see cref="TaskRecords"/>, because the new files were not read before the load.</summary>
     public bool AwaitsTasks { get; init; }
 }
 
-/// <summary>
-/// Holds the files of a COPY INTO to the same <see cref="LoadRules"/> as copied blobs, and recognises them by their content. That reads
-/// each before the load, so only tables with load options do it.
-/// </summary>
+/// <summary>Holds the files of a COPY INTO to the same <see cref="LoadRules"/> as copied blobs, and recognises them by content.</summary>
 internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot table, FileListing listing, LoadSchema schema)
 {
-    private readonly IReadOnlyDictionary<string, FileRecord> _records = FileRecords.Of(table);
+    private const int ParallelFiles = 2;
+
+    // As they will be after the commit.
+    private readonly Dictionary<string, FileRecord> _records = new(FileRecords.Of(table));
+    private readonly ConcurrentDictionary<ObjectInfo, string?> _hashes = new();
     private readonly LoadOptions _options = LoadOptions.Of(table);
 
-    public RecordChanges Changes { get; } = new([], []);
+    /// <summary>Whether each new file is read before the load, because an option may reject it.</summary>
+    public bool ReadsFirst => _options.Values.Count > 0;
 
-    /// <summary>The files whose rows the table has under a former name.</summary>
-    public HashSet<ObjectInfo> Moved { get; } = [];
+    public RecordChanges Changes =>
+        new([.. FileRecords.Of(table).Keys.Except(_records.Keys)], [.. _records.Values.Except(FileRecords.Of(table).Values)]);
 
     /// <summary>The name in a record of the file at a mounted path.</summary>
     public static string NameOf(string path) => NameOf(ConnectedStore.FileOf(path));
 
-    /// <summary>Records whether a file has other content than the table has loaded.</summary>
-    public void MarkChanged(ObjectInfo file, bool isChanged)
-    {
-        var record = _records.GetValueOrDefault(NameOf(file)) ?? NewRecord(file, rows: 0);
-        var wasChanged = record.Find(FileDefectKind.Changed) is not null;
-        if (wasChanged != isChanged) Changes.Stored.Add(record.With(FileDefectKind.Changed, isChanged));
-    }
+    /// <summary>Whether a file has changed, and the user has yet to decide on it.</summary>
+    public bool IsUndecided(ObjectInfo file) => RecordOf(file)?.Find(FileDefectKind.Changed) is not null;
+
+    /// <summary>Whether only its content can tell if a new version of a file has changed.</summary>
+    public bool MayBeUnchanged(ObjectInfo file) => RecordOf(file)?.Hash is not null && ContentHash.IsExact(file);
 
     /// <summary>Whether a file has the content that was loaded under its name.</summary>
-    public async Task<bool> IsUnchangedAsync(ObjectInfo file, CancellationToken ct)
+    public async Task<bool> IsUnchangedAsync(ObjectInfo file, CancellationToken ct) =>
+        MayBeUnchanged(file) && RecordOf(file)!.Hash == await HashAsync(file, ct);
+
+    /// <summary>Records a new version of a loaded file that is not loaded itself.</summary>
+    public async Task RecordVersionAsync(ObjectInfo file, bool isUndecided, CancellationToken ct)
     {
-        if (_records.GetValueOrDefault(NameOf(file))?.Hash is null || !ContentHash.IsExact(file)) return false;
-        try
-        {
-            return ContentMatcher.HasSameHash(table, (await ReadAsync(file, ct)).Delivery);
-        }
-        catch (StorageException e) when (FileValidator.IsOfFile(e))
-        {
-            return false;
-        }
+        var (record, hash) = (RecordOf(file) ?? NewRecord(file, rows: 0), await HashAsync(file, ct));
+        if (isUndecided != IsUndecided(file)) record = record.With(FileDefectKind.Changed, isUndecided);
+        Store(record with { ChangedHash = hash == record.Hash ? null : hash, Bytes = file.Length });
     }
 
-    /// <summary>Records the files of a run.</summary>
+    /// <summary>Records and returns those of some new files whose rows the table has under a former name.</summary>
+    /// <param name="files">The new files.</param>
+    /// <param name="changed">The files with other content than was loaded, which may have moved.</param>
+    /// <param name="ct">Cancels the reads.</param>
+    public async Task<HashSet<ObjectInfo>> RecordMovesAsync(List<ObjectInfo> files, IEnumerable<ObjectInfo> changed, CancellationToken ct)
+    {
+        if (_options.Duplicates == LoadPolicy.Allow) return [];
+        var replaced = changed.Select(NameOf).ToHashSet();
+        var candidates = SimilarTo([.. _records.Values.ExceptBy(listing.Files.Select(NameOf).Except(replaced), one => one.Name)], files);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
+        await Parallel.ForEachAsync(candidates, parallel, async (file, token) => await HashAsync(file, token));
+        var matcher = new ContentMatcher(table, async old => replaced.Contains(old.Name) || await IsGoneAsync(old, ct));
+        var moves = await matcher.FindMovesAsync(candidates.Select(one => new Delivery(one, _hashes[one], []) { Name = NameOf(one) }), ct);
+        foreach (var ((former, delivery), record) in moves.Zip(matcher.RecordsOf(moves)))
+        {
+            _records.Remove(former);
+            Store(record with { Bytes = delivery.File.Length });
+        }
+
+        return [.. moves.Values.Select(delivery => delivery.File)];
+    }
+
+    /// <summary>Records the other files of a run.</summary>
     /// <param name="files">Those that it would load.</param>
     /// <param name="bad">Those that it skips, with the reasons. It gains those that are rejected here.</param>
     /// <param name="skipsBadFiles">Whether a rejection lets the run go on. A duplicate always does.</param>
@@ -56,7 +77,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     public async Task AdmitAsync(List<ObjectInfo> files, Dictionary<ObjectInfo, string> bad, bool skipsBadFiles, CancellationToken ct)
     {
         var read = new Dictionary<Delivery, FileRecord>();
-        foreach (var file in files.FindAll(file => !bad.ContainsKey(file)))
+        foreach (var file in files.FindAll(file => ReadsFirst && !bad.ContainsKey(file)))
         {
             try
             {
@@ -69,30 +90,43 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
             }
         }
 
-        var matcher = new ContentMatcher(table, old => IsGoneAsync(old, ct));
-        var moves = await matcher.FindMovesAsync(read.Keys, ct);
-        Moved.UnionWith(moves.Values.Select(delivery => delivery.File));
-        Changes.Removed.AddRange(moves.Keys);
-        Changes.Stored.AddRange(matcher.RecordsOf(moves));
-        StoreUnlessDuplicates(read.Where(file => !Moved.Contains(file.Key.File)), bad);
-        foreach (var file in bad.Keys.Where(file => _records.GetValueOrDefault(NameOf(file))?.IsSkipped() != true))
-            Changes.Stored.Add(NewRecord(file, rows: 0) with { Defects = [new FileDefect(FileDefectKind.Skipped)] });
+        StoreUnlessDuplicates(read, bad);
+        foreach (var file in bad.Keys.Where(file => RecordOf(file)?.IsSkipped() != true))
+            Store(NewRecord(file, rows: 0) with { Defects = [new FileDefect(FileDefectKind.Skipped)] });
         await WithdrawRemovedAsync(ct);
+    }
+
+    // A moved file keeps its size, and a compressed one its name. Any other is flagged as a duplicate once it is read.
+    private static List<ObjectInfo> SimilarTo(List<FileRecord> absent, List<ObjectInfo> files)
+    {
+        var sizes = absent.Select(record => record.Bytes).ToHashSet();
+        var names = absent.Select(record => BaseName(record.Name)).Distinct().ToLookup(Unpacked);
+        return files.FindAll(file => sizes.Contains(file.Length) || IsRepacked(BaseName(file.Path)));
+
+        bool IsRepacked(string name) => names[Unpacked(name)].Any(former => former != name);
+
+        static string BaseName(string path) => path.Split('/', ':')[^1];
+
+        static string Unpacked(string name) => Packed.Is(name, out var inner) ? inner : name;
     }
 
     private static string NameOf(ObjectInfo file) => NameOf(file.Path);
 
     private static string NameOf(ConnectedName name) => $"{name.Connection.ToLowerInvariant()}:{name.Table}";
 
-    private FileRecord NewRecord(ObjectInfo file, long rows) => new(NameOf(file), rows, datasets.Time.GetUtcNow());
+    private FileRecord NewRecord(ObjectInfo file, long rows) => new(NameOf(file), rows, datasets.Time.GetUtcNow()) { Bytes = file.Length };
+
+    private FileRecord? RecordOf(ObjectInfo file) => _records.GetValueOrDefault(NameOf(file));
+
+    private void Store(FileRecord record) => _records[record.Name] = record;
 
     private async Task WithdrawRemovedAsync(CancellationToken ct)
     {
-        foreach (var record in _records.Values.Where(record => record.IsSkipped() || record.Find(FileDefectKind.Changed) is not null))
+        foreach (var record in _records.Values.Where(one => one.IsSkipped() || one.Find(FileDefectKind.Changed) is not null).ToList())
         {
-            if (Changes.Removed.Contains(record.Name) || !await IsGoneAsync(record, ct)) continue;
-            if (record.IsSkipped()) Changes.Removed.Add(record.Name);
-            else Changes.Stored.Add(record.With(FileDefectKind.Changed, isPresent: false));
+            if (!await IsGoneAsync(record, ct)) continue;
+            if (record.IsSkipped()) _records.Remove(record.Name);
+            else Store(record.With(FileDefectKind.Changed, isPresent: false));
         }
     }
 
@@ -108,14 +142,14 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     }
 
     // The rows of a duplicate could not be removed again, so it is not loaded. Of equal files, a copy has the longer name.
-    private void StoreUnlessDuplicates(IEnumerable<KeyValuePair<Delivery, FileRecord>> files, Dictionary<ObjectInfo, string> bad)
+    private void StoreUnlessDuplicates(Dictionary<Delivery, FileRecord> files, Dictionary<ObjectInfo, string> bad)
     {
-        var originals = FileRecords.After(table, Changes.Removed, Changes.Stored).Where(record => record.ContentKey() is not null)
+        var originals = _records.Values.Where(record => record.ContentKey() is not null)
             .DistinctBy(record => record.ContentKey()).ToDictionary(record => record.ContentKey()!);
         foreach (var (delivery, record) in files.OrderBy(file => file.Key.Name.Length))
         {
             var key = _options.Duplicates == LoadPolicy.Allow ? null : record.ContentKey();
-            if (key is null || originals.TryAdd(key, record) || originals[key].Name == record.Name) Changes.Stored.Add(record);
+            if (key is null || originals.TryAdd(key, record) || originals[key].Name == record.Name) Store(record);
             else bad[delivery.File] = $"It has the same content as '{originals[key].ShownName()}'.";
         }
     }
@@ -129,6 +163,24 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         return _options.Ignores(path) || await datasets.Store.FindAsync(DatasetFolders.Container, path, ct) is null;
     }
 
+    // Null for a damaged file, which its load reports.
+    private async Task<string?> HashAsync(ObjectInfo file, CancellationToken ct)
+    {
+        if (_hashes.TryGetValue(file, out var known) || FileFormat.Of(file.Path) == FileFormat.NetCdf) return _hashes[file] = known;
+        try
+        {
+            if (DatasetFolders.IsDataFile(file.Path))
+                return _hashes[file] = await ContentHash.OfParquetAsync(datasets.Store, datasets.Footers, file, ct);
+            using var folder = TaskFolder.Create();
+            await RowFiles.DownloadAsync(datasets.Store, file.Path, file.ETag, file.Length, folder.File("rows"), ct);
+            return _hashes[file] = await ContentHash.OfFileAsync(folder.File("rows"), file.Path, ct);
+        }
+        catch (Exception e) when (e is FormatException or InvalidDataException or DamagedFileException or CorruptParquetException)
+        {
+            return _hashes[file] = null;
+        }
+    }
+
     // The footer has the file's own columns, and those of its partition folders.
     private async Task<(Delivery Delivery, ParquetFooter Footer)> ReadAsync(ObjectInfo file, CancellationToken ct)
     {
@@ -136,7 +188,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         var planned = rows.Files[0];
         var (delivery, footer) = RowFileVersion.Is(planned.Object.ETag)
             ? await ConvertAsync(file, RowFileVersion.Parse(planned.Object.ETag), ct)
-            : (new Delivery(file, await ContentHash.OfParquetAsync(datasets, file, ct), []), planned.Footer!);
+            : (new Delivery(file, await HashAsync(file, ct), []), planned.Footer!);
         var ofFolders = rows.Columns.IntersectBy(rows.PartitionColumns, column => column.Name);
         return (delivery with { Name = NameOf(file) }, footer with { Columns = [.. footer.Columns, .. ofFolders] });
     }

@@ -49,33 +49,41 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         };
         var schema = new LoadSchema(datasets, source.Name, listing, into);
         var mayStoreNames = (await tables.Pseudonyms.FindAsync(target, ct)).Columns.Count == 0;
-        var keepsRecords = options.Values.Count > 0 && mayStoreNames;
-        var deliveries = keepsRecords ? new ExternalDeliveries(datasets, log!, listing, schema) : null;
-        var pending = listing.Files.Select(file => new SourceFile(file, PositionOf(file, log)))
+        var deliveries = mayStoreNames && log is not null ? new ExternalDeliveries(datasets, log, listing, schema) : null;
+        var readsFirst = deliveries is { ReadsFirst: true };
+        var pending = listing.Files.Select(file => new SourceFile(file, PositionOf(file, log), deliveries?.IsUndecided(file) == true))
             .Where(file => file.Position.From != file.Position.To).ToList();
 
         var notices = new List<string>();
         if (listing.Files.Count == 0) notices.Add($"'{source.Name}' has no files. If it should, check the path, which is case-sensitive.");
         var changed = await FindChangedAsync(pending, deliveries, ct);
-        if (changed.Count > 0) notices.Add(DecideOn(changed, canList: keepsRecords));
-        if (IsForJob && deliveries is not null) ListChanged(pending, [.. changed], deliveries);
-        var repeated = load.OnChange == ChangedFiles.Append ? changed.ToHashSet() : [];
-        var loaded = pending.FindAll(file => file.IsNew || repeated.Contains(file)).ConvertAll(file => file.Object);
-        if (!IsForJob && (load.SkipsBadFiles || addsColumns || keepsRecords)) loaded.Clear();
+        if (changed.Count > 0) notices.Add(DecideOn(changed, canList: readsFirst));
+        var loaded = pending.FindAll(file => file.IsNew).ConvertAll(file => file.Object);
+        if (IsForJob && deliveries is not null)
+        {
+            var moved = await deliveries.RecordMovesAsync(loaded, changed.Select(file => file.Object), ct);
+            if (loaded.RemoveAll(moved.Contains) > 0) notices.Add(DescribeMoves(moved));
+            pending.RemoveAll(file => moved.Contains(file.Object) && deliveries.IsUndecided(file.Object));
+            await RecordVersionsAsync(pending, [.. changed], deliveries, ct);
+        }
+
+        if (load.OnChange == ChangedFiles.Append) loaded.AddRange(changed.Select(file => file.Object));
+        if (!IsForJob && (load.SkipsBadFiles || addsColumns || readsFirst)) loaded.Clear();
         var validator = new FileValidator(datasets, schema, into, log);
         var bad = load.SkipsBadFiles ? await validator.FindBadAsync(loaded, ct) : [];
         if (deliveries is not null) await deliveries.AdmitAsync(loaded, bad, load.SkipsBadFiles, ct);
         // Without a position, the next run tries them again.
         pending.RemoveAll(file => bad.ContainsKey(file.Object));
-        loaded.RemoveAll(file => bad.ContainsKey(file) || deliveries?.Moved.Contains(file) == true);
+        loaded.RemoveAll(bad.ContainsKey);
         notices.AddRange(validator.Describe(bad));
 
+        var records = deliveries?.Changes ?? new RecordChanges([], []);
         var rows = await schema.DescribeAsync(loaded, ct);
         var planned = new FileLoad(pending.ConvertAll(file => file.Position), [.. schema.NoticesOf(rows), .. notices])
         {
             Defaults = await schema.DefaultsAsync(ct) is { Count: > 0 } defaults ? defaults : null,
             AddsColumns = addsColumns,
-            Records = deliveries?.Changes ?? (mayStoreNames ? RecordsOfTasks(loaded, log) : null),
+            Records = mayStoreNames ? records with { AwaitsTasks = !readsFirst && loaded.Count > 0 } : null,
         };
         return new OpenTable(datasets, rows, name) { Load = planned };
     }
@@ -89,18 +97,17 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         return new ReadPosition(id, ReadPosition.Stored(log, id), version);
     }
 
-    private static RecordChanges? RecordsOfTasks(List<ObjectInfo> loaded, DeltaSnapshot? log)
-    {
-        var repeated = loaded.Select(file => ExternalDeliveries.NameOf(file.Path)).Where(FileRecords.Of(log).ContainsKey);
-        return loaded.Count == 0 ? null : new RecordChanges([.. repeated], []) { AwaitsTasks = true };
-    }
+    private string DescribeMoves(HashSet<ObjectInfo> moved) =>
+        $"These files were loaded under a former name: {FileNames.Some([.. moved.Select(one => ConnectedStore.FileOf(one.Path).Table)])}. "
+            + $"If new files may equal deleted ones, run {LoadOptions.Statement(target, "duplicates", "allow")}.";
 
     // A listed file keeps its position, so that a later run can still load or skip it.
-    private void ListChanged(List<SourceFile> pending, HashSet<SourceFile> changed, ExternalDeliveries deliveries)
+    private async Task RecordVersionsAsync(
+        List<SourceFile> pending, HashSet<SourceFile> changed, ExternalDeliveries deliveries, CancellationToken ct)
     {
         var isUndecided = load.OnChange is not (ChangedFiles.Skip or ChangedFiles.Append);
         foreach (var file in pending.Where(file => !file.IsNew && !(load.OnChange == ChangedFiles.Append && changed.Contains(file))))
-            deliveries.MarkChanged(file.Object, isUndecided && changed.Contains(file));
+            await deliveries.RecordVersionAsync(file.Object, isUndecided && changed.Contains(file), ct);
         if (isUndecided) pending.RemoveAll(changed.Contains);
     }
 
@@ -110,7 +117,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var changed = new List<SourceFile>();
         foreach (var file in pending.Where(file => !file.IsNew))
         {
-            if (deliveries is null || (IsForJob && !await deliveries.IsUnchangedAsync(file.Object, ct))) changed.Add(file);
+            if (deliveries?.MayBeUnchanged(file.Object) != true || (IsForJob && !await deliveries.IsUnchangedAsync(file.Object, ct)))
+                changed.Add(file);
         }
 
         return changed;
@@ -150,8 +158,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         };
     }
 
-    private sealed record SourceFile(ObjectInfo Object, ReadPosition Position)
+    private sealed record SourceFile(ObjectInfo Object, ReadPosition Position, bool IsUndecided)
     {
-        public bool IsNew => Position.From == ReadPosition.None;
+        public bool IsNew => Position.From == ReadPosition.None && !IsUndecided;
     }
 }

@@ -44,8 +44,8 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
         List<DeltaTransaction> records = [];
         if (write.Plan.Records is { } files)
         {
-            var defective = files.AwaitsTasks ? await DefectiveFiles.ReadAsync(publisher.Store, write.Run, ct) : [];
-            records = FileRecords.ReplaceAll(table, FileRecords.After(table, files.Removed, [.. files.Stored, .. defective]));
+            var ofTasks = files.AwaitsTasks ? await TaskRecords.ReadAsync(publisher.Store, write.Run, ct) : [];
+            records = FileRecords.ReplaceAll(table, FileRecords.After(table, files.Removed, [.. files.Stored, .. ofTasks]));
         }
         else if (change is { Removed.Count: > 0 })
         {

@@ -35,7 +35,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     internal async Task AddSplitAsync(TaskInput input, BatchPlan plan, JobRun run, TableRead read, BatchTask split, CancellationToken ct)
     {
         await AddShareAsync(input, plan, read, split, TaskPart.Whole, ct);
-        await DefectiveFiles.WriteAsync(store, plan, run, input, ct);
+        await TaskRecords.WriteAsync(store, footers, plan, run, input, ct);
     }
 
     /// <summary>Adds the small tables that a task puts together: what some of the tasks before it have dealt out of each.</summary>
@@ -134,7 +134,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     {
         foreach (var table in plan.Tables.Where(t => names.Contains(t.Name, StringComparer.OrdinalIgnoreCase)))
             await AddTableAsync(input, table, table.Files, TaskPart.Whole, cancellationToken);
-        await DefectiveFiles.WriteAsync(store, plan, run, input, cancellationToken);
+        await TaskRecords.WriteAsync(store, footers, plan, run, input, cancellationToken);
         foreach (var index in plan.StagesNamed(names))
         {
             var stage = plan.Graph[index];

@@ -101,7 +101,7 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
             var (file, defect) = same.Last();
             var others = same.Count() > 1 ? $" information_schema.files lists {same.Count() - 1} more." : "";
             var (cause, verb) = file.IsSkipped() ? (HealthCause.UnloadedFiles, "lacks") : (HealthCause.DefectiveFiles, "has loaded");
-            yield return new(name, cause, $"'{name}' {verb} '{file.ShownName()}'. {defect.Explain(name)}{others}");
+            yield return new(name, cause, $"'{name}' {verb} '{file.ShownName()}'. {defect.Explain(name, file)}{others}");
         }
 
         foreach (var (check, action, count) in CheckResult.Of(table.Metadata).Where(result => result.Violations > 0))

@@ -61,6 +61,7 @@ internal static class RowFiles
             RowGroups = [new ParquetRowGroup(0, footer.Rows, [])],
             RowsFetched = footer.Rows,
             Converted = converted,
+            Hash = version.OfTarget is null ? null : await ContentHash.OfFileAsync(local, slice.Path, ct),
         };
     }
 

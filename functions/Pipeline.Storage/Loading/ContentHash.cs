@@ -32,11 +32,11 @@ internal static class ContentHash
     /// <summary>Whether the hash of a file covers all its bytes, and not only a Parquet footer.</summary>
     public static bool IsExact(ObjectInfo file) => file.Length <= MaxParquetBytes || !DatasetFolders.IsDataFile(file.Path);
 
-    public static async Task<string> OfParquetAsync(DatasetCatalog catalog, ObjectInfo file, CancellationToken ct)
+    public static async Task<string> OfParquetAsync(IObjectStore store, FooterReader footers, ObjectInfo file, CancellationToken ct)
     {
-        if (!IsExact(file)) return Shorten(SHA256.HashData((await catalog.Footers.ReadAsync(file, ct)).Bytes.Span));
+        if (!IsExact(file)) return Shorten(SHA256.HashData((await footers.ReadAsync(file, ct)).Bytes.Span));
         var content = new byte[file.Length];
-        if (content.Length > 0) await catalog.Store.ReadRangeAsync(file.Container, file.Path, 0, content, file.ETag, ct);
+        if (content.Length > 0) await store.ReadRangeAsync(file.Container, file.Path, 0, content, file.ETag, ct);
         return Shorten(SHA256.HashData(content));
     }
 

@@ -16,7 +16,9 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     {
         var moves = new Dictionary<string, Delivery>();
         if (LoadOptions.Of(table).Duplicates == LoadPolicy.Allow) return moves;
-        var byContent = _records.Values.ToLookup(record => record.ContentKey());
+        var byContent = _records.Values
+            .SelectMany(record => new[] { record.Hash, record.ChangedHash }, (record, hash) => record with { Hash = hash })
+            .ToLookup(version => version.ContentKey(), version => _records[version.Name]);
         var pairs = files.Where(file => file.Hash is not null && _records.GetValueOrDefault(file.Name)?.IsSkipped() != false)
             .SelectMany(file => byContent[FileRecord.ContentKeyOf(file.Name, file.Hash!)], (file, old) => (New: file, Old: old)).ToList();
         var candidates = pairs.Select(pair => pair.Old).Distinct().ToList();

@@ -41,10 +41,12 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
     };
 
     /// <summary>What is wrong, and what to do.</summary>
-    public string Explain(string dataset) => Kind switch
+    public string Explain(string dataset, FileRecord file) => Kind switch
     {
         FileDefectKind.MissingColumns => $"It lacks the values of {Subject}. "
             + $"Deliver a corrected file, or run {LoadOptions.Statement(dataset, "missing_columns", "allow")}.",
+        FileDefectKind.Duplicate when file.Bytes > 0 => $"It has the same content as '{Subject}'. Remove it, undo its load with "
+            + $"'pipeline datasets restore' and load again, or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.Duplicate => $"It has the same content as '{Subject}'. Remove it with 'pipeline datasets delete {dataset} --file', "
             + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.TruncatedRow => $"{TruncatedRow} Deliver the whole file.",
@@ -63,6 +65,12 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 {
     /// <summary>Its <see cref="ContentHash"/>; null if it is known by name only, as in a pseudonymised table.</summary>
     public string? Hash { get; init; }
+
+    /// <summary>The hash of other content under its name, which COPY INTO has not loaded; otherwise null.</summary>
+    public string? ChangedHash { get; init; }
+
+    /// <summary>The size of a file behind a connection, by which COPY INTO picks the files to compare with it; otherwise 0.</summary>
+    public long Bytes { get; init; }
 
     /// <summary>What was guessed, skipped or changed; null if nothing was.</summary>
     public string? Notes { get; init; }

@@ -43,13 +43,11 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
             .SelectMany(same => same.Select(file => file.File)),
     ];
 
-    /// <summary>The defects of a file under the default options, given its reader's warnings and the columns that stay null.</summary>
-    public static List<FileDefect> DefaultDefects(FileRecord file, IEnumerable<string> warnings, IReadOnlyList<string> missing)
+    /// <summary>Completes a record under the default options, given its reader's warnings and the columns that stay null.</summary>
+    public static FileRecord DescribeByDefault(FileRecord file, IReadOnlyList<string> warnings, IReadOnlyList<string> missing)
     {
-        var defects = warnings.Select(FileDefect.Of).OfType<FileDefect>().Distinct().ToList();
-        if (file.Rows > 0 && missing.Count > 0 && !HasOptionalColumns(file))
-            defects.Add(new FileDefect(FileDefectKind.MissingColumns, FileNames.Some(missing)));
-        return defects;
+        var lacksValues = file.Rows > 0 && missing.Count > 0 && !HasOptionalColumns(file);
+        return WithFindings(file, warnings, lacksValues ? new FileDefect(FileDefectKind.MissingColumns, FileNames.Some(missing)) : null);
     }
 
     /// <summary>The actions that record some new data files.</summary>
@@ -86,14 +84,18 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     public FileRecord Describe(FileRecord record, DatasetFile file, DatasetFile first)
     {
         var (_, hash, warnings) = Copies.GetValueOrDefault(record.Name) ?? UploadFindings.Read(file);
-        var defects = warnings.Select(FileDefect.Of).Append(CheckColumns(record, file, first)).OfType<FileDefect>().Distinct().ToList();
-        if (_options.MissingColumns == LoadPolicy.Reject && defects.Exists(defect => defect.Kind == FileDefectKind.TruncatedRow))
-            throw Rejected(record, "lacks values in its last row, so it may be truncated. Deliver the whole file.");
+        var described = WithFindings(record with { Hash = hash }, warnings, CheckColumns(record, file, first));
+        return _options.MissingColumns == LoadPolicy.Reject && described.Find(FileDefectKind.TruncatedRow) is not null
+            ? throw Rejected(record, "lacks values in its last row, so it may be truncated. Deliver the whole file.") : described;
+    }
+
+    private static FileRecord WithFindings(FileRecord record, IReadOnlyList<string> warnings, FileDefect? ofColumns)
+    {
+        var defects = warnings.Select(FileDefect.Of).Append(ofColumns).OfType<FileDefect>().Distinct().ToList();
         var notes =
             string.Join(' ', warnings.Where(text => FileDefect.Of(text) is null).Select(text => text.Split(". ")[0].TrimEnd('.') + '.'));
         return record with
         {
-            Hash = hash,
             Defects = defects.Count > 0 ? defects : null,
             Notes = notes.Length > 0 ? string.Concat(notes.EnumerateRunes().Take(MaxNotesLength)) : null,
         };

@@ -80,7 +80,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
 
         // The files of a Spark job have unique names, may be equal, and can be millions.
         async Task<Delivery> DescribeAsync(ObjectInfo file) =>
-            new(file, DeltaPath.HasUuid(file.Path) ? null : await ContentHash.OfParquetAsync(catalog, file, ct), []);
+            new(file, DeltaPath.HasUuid(file.Path) ? null : await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, file, ct), []);
     }
 
     private async Task<ObjectInfo[]> PseudonymiseAsync(

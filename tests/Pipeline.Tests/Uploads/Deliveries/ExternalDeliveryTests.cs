@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Jobs;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Uploads.Deliveries;
 
@@ -41,11 +42,67 @@ public sealed class ExternalDeliveryTests(SharedCluster shared) : IClassFixture<
 
         await _session.RunAsync($"create table {table} (shop int, n int, tax int default 7)", load);
 
-        Assert.Equal($"lake:{table}/b.csv:flagged", await folder.StatesAsync());
+        Assert.Equal($"lake:{table}/a.csv:loaded lake:{table}/b.csv:flagged", await folder.StatesAsync());
         Assert.Contains(words, Assert.Single((await folder.QueryAsync($"from {table}")).Warnings!), StringComparison.Ordinal);
         Write(table, "b.csv", "shop,n\n2,20000\n");
         await _session.RunAsync($"delete from {table} where shop = 2", $"{load} on change append");
         Assert.Null((await folder.DescribeAsync()).Health);
+    }
+
+    [Theory]
+    [InlineData("moved_text", "a.csv", "archive/first.csv")]
+    [InlineData("moved_packed", "a.csv", "archive/a.csv.gz")]
+    [InlineData("moved_parquet", "a.parquet", "archive/a.parquet")]
+    public async Task File_WithoutLoadOptions_CountsOnceWhenTouchedOrMoved_AndItsCopyIsFlagged(string table, string name, string archived)
+    {
+        var (folder, load) = (new DeliveryFolder(shared.Cluster, table), $"copy into {table} from 'lake:{table}'");
+        using var duck = new DuckDb();
+        Save(name);
+        await _session.RunAsync($"create table {table} (n int)", load);
+        File.SetLastWriteTimeUtc(PathOf(table, name), DateTime.UtcNow.AddDays(-1));
+        await _session.RunAsync(load);
+
+        File.Delete(PathOf(table, name));
+        Save(archived);
+        Assert.Equal("10", await _session.RunAsync(load, load, $"from {table}"));
+        Assert.Equal($"lake:{table}/{archived}:loaded", await folder.StatesAsync());
+
+        Save($"copy/{name}");
+        await _session.RunAsync(load);
+        Assert.Contains("same content", Assert.Single((await folder.QueryAsync($"from {table}")).Warnings!), StringComparison.Ordinal);
+
+        void Save(string file) => duck.Run($"copy (select 10 n) to '{PathOf(table, file)}'");
+    }
+
+    [Theory]
+    [InlineData("undecided", "", "Degraded", "1 300")]
+    [InlineData("declined", "on change skip", null, "1")]
+    public async Task CorrectedFile_ThatIsMoved_KeepsItsState(string table, string clause, string? health, string appended)
+    {
+        var load = $"copy into {table} from 'lake:{table}'";
+        Write(table, "a.csv", "n\n1\n");
+        await _session.RunAsync($"create table {table} (n int) with (decimal = 'point')", load);
+        Write(table, "a.csv", "n\n300\n");
+        await _session.RunAsync($"{load} {clause}");
+
+        File.Move(PathOf(table, "a.csv"), PathOf(table, "archive/a.csv"));
+
+        Assert.Equal("1", await _session.RunAsync(load, load, $"from {table}"));
+        Assert.Equal(health, (await new DeliveryFolder(shared.Cluster, table).DescribeAsync()).Health);
+        Assert.Equal(appended, await _session.RunAsync($"{load} on change append", $"from {table}"));
+    }
+
+    [Fact]
+    public async Task File_ThatIsArchivedForTheNextOfItsName_CountsOnce()
+    {
+        const string Load = "copy into rotated from 'lake:rotated' on change append";
+        Write("rotated", "today.csv", "n\n1\n");
+        await _session.RunAsync("create table rotated (n int)", Load);
+
+        File.Move(PathOf("rotated", "today.csv"), PathOf("rotated", "archive/monday.csv"));
+        Write("rotated", "today.csv", "n\n20\n");
+
+        Assert.Equal("1 20", await _session.RunAsync(Load, "from rotated"));
     }
 
     [Fact]
@@ -69,6 +126,12 @@ public sealed class ExternalDeliveryTests(SharedCluster shared) : IClassFixture<
         }
     }
 
-    private void Write(string folder, string file, string content) =>
-        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(shared.Cluster.Lake, folder)).FullName, file), content);
+    private void Write(string folder, string file, string content) => File.WriteAllText(PathOf(folder, file), content);
+
+    private string PathOf(string folder, string file)
+    {
+        var path = Path.Combine(shared.Cluster.Lake, folder, file);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        return path;
+    }
 }

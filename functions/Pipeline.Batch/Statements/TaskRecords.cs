@@ -1,0 +1,55 @@
+using System.Text.Json;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Carries the records of the files that the tasks of a COPY INTO have read to its commit, in one blob for each task.</summary>
+internal static class TaskRecords
+{
+    public static async Task WriteAsync(
+        IObjectStore store, FooterReader footers, BatchPlan plan, JobRun run, TaskInput input, CancellationToken ct)
+    {
+        if (plan.Records is not { AwaitsTasks: true }) return;
+        var files = input.Slices.Where(file => ConnectedName.Is(file.Slice.Path)).DistinctBy(file => file.Slice.Path).ToList();
+        if (files.Count == 0) return;
+        var filled = plan.Tables.SelectMany(table => table.PartitionColumns.Concat(table.Defaults?.Keys ?? []));
+        var needed = plan.Written().Select(column => column.Name).Except(filled, StringComparer.OrdinalIgnoreCase).ToList();
+        var records = await Concurrent.SelectAsync(files, async file =>
+        {
+            var own = file.Local.Converted?.Footer.Columns ?? file.Local.Columns;
+            var missing = needed.Except(own.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
+            var record = await IdentifyAsync(store, footers, file.Slice, file.Local, ct);
+            return LoadRules.DescribeByDefault(record, file.Local.Converted?.Warnings ?? [], missing);
+        }, ct);
+        var name = ContentHash.Of(string.Join('\n', records.Select(record => record.Name)));
+        using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(records, StoredJson.Options));
+        await store.WriteAsync(JobFiles.Container, $"{FolderOf(run)}{name}.json", json, WriteCondition.None, ct);
+    }
+
+    public static async Task<IEnumerable<FileRecord>> ReadAsync(IObjectStore store, JobRun run, CancellationToken ct)
+    {
+        var blobs = await store.ListAsync(JobFiles.Container, FolderOf(run), ct).ToListAsync(ct);
+        var byTask = await Concurrent.SelectAsync(blobs, async blob =>
+        {
+            var records = await store.ReadJsonAsync<FileRecord[]>(JobFiles.Container, blob.Path, StoredJson.Options, ct);
+            return records.Select(record => record with { At = blob.LastModified });
+        }, ct);
+        return byTask.SelectMany(records => records).DistinctBy(record => record.Name);
+    }
+
+    private static async Task<FileRecord> IdentifyAsync(
+        IObjectStore store, FooterReader footers, ParquetSlice slice, LocalSlice local, CancellationToken ct)
+    {
+        var record = new FileRecord(ExternalDeliveries.NameOf(slice.Path), local.RowGroups.Sum(group => group.Rows), default);
+        if (local.Converted is { } converted)
+            return record with { Rows = converted.Footer.Rows, Hash = local.Hash, Bytes = local.BytesFetched };
+        // No task reads all of a NetCDF file.
+        if (RowFileVersion.Is(slice.ETag)) return record;
+        return await store.FindAsync(slice.Container, slice.Path, ct) is { } file && file.Is(slice.ETag)
+            ? record with { Hash = await ContentHash.OfParquetAsync(store, footers, file, ct), Bytes = file.Length }
+            : throw ConditionFailedException.ChangedDuringJob(slice.Container, slice.Path);
+    }
+
+    private static string FolderOf(JobRun run) => $"{JobFiles.Work(run.JobId, run.Run)}records/";
+}
