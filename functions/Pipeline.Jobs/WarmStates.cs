@@ -69,6 +69,15 @@ internal sealed class WarmStates<TState>(TimeProvider time, long? mostBytes = nu
         }
     }
 
+    /// <summary>Drops the oldest states until one of some size would fit three times: its task computes, too.</summary>
+    public void MakeRoom(long bytes)
+    {
+        lock (_gate)
+        {
+            while (_kept.Last is { } oldest && _bytes + (3 * bytes) > _mostBytes) Drop(oldest);
+        }
+    }
+
     public void Shrink() => Clear();
 
     /// <inheritdoc/>

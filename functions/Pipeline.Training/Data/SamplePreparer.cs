@@ -13,12 +13,29 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
 {
     private const int ChunkBytes = 4 << 20;
 
+    // A task holds all its samples until it ends. Decoding needs a core, so more tasks at once would only cost memory.
+    private static readonly SemaphoreSlim s_cores = new(Environment.ProcessorCount);
+
     /// <summary>Prepares a task's share. Done twice, it writes the same bytes.</summary>
     /// <exception cref="TrainingException">A row cannot be learnt from.</exception>
     public async Task<DataReport> PrepareAsync(TrainingPlan plan, JobRun run, int number, CancellationToken cancellationToken)
     {
-        if (plan.IsStreamed)
+        if (!plan.IsStreamed)
+            return await WriteAsync(plan, run, number, cancellationToken);
+        await s_cores.WaitAsync(cancellationToken);
+        try
+        {
             LargeArrays.Collect();
+            return await WriteAsync(plan, run, number, cancellationToken);
+        }
+        finally
+        {
+            s_cores.Release();
+        }
+    }
+
+    private async Task<DataReport> WriteAsync(TrainingPlan plan, JobRun run, int number, CancellationToken cancellationToken)
+    {
         var spec = plan.Spec;
         var task = plan.Tasks[number];
         var sorted = new Sorted(spec, number, plan.IsStreamed);

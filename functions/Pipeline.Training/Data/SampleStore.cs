@@ -28,8 +28,12 @@ public sealed class SampleStore(IObjectStore store, SamplePreparer preparer)
     }
 
     /// <summary>The samples of one piece.</summary>
-    internal Task<Samples> LoadAsync(TrainingJob job, DataPiece piece, CancellationToken ct) =>
-        LoadAsync(job.Plan, job.Run, new DataShard("", [piece]), ct);
+    internal Task<Samples> LoadAsync(TrainingJob job, DataPiece piece, CancellationToken ct)
+    {
+        // The caller goes through many pieces, one at a time.
+        if (job.Plan.IsStreamed) LargeArrays.Collect();
+        return LoadAsync(job.Plan, job.Run, new DataShard("", [piece]), ct);
+    }
 
     /// <summary>Reads a block into a buffer of its length; false if it is missing or corrupt.</summary>
     internal async Task<bool> TryReadAsync(JobRun run, SampleBlock block, int stride, Memory<byte> buffer, CancellationToken ct)

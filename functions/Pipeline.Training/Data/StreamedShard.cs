@@ -64,6 +64,7 @@ internal sealed class StreamedShard : IShardReader
         }
 
         foreach (var index in corrupt) await RepairAsync(window, index, ct).ConfigureAwait(false);
+        LargeArrays.Collect();
         _samples.Reset(window.Count);
         for (var i = 0; i < window.Blocks.Length; i++) SampleBlocks.Decode(BufferOf(window, i).Span, _samples);
         InferredLabels.Renumber(_samples, _job.Spec.Data.Label);

@@ -161,6 +161,7 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
             worker.Replica = replica = null;
             LargeArrays.MakeRoom(job.Network);
             worker.Replica = replica = await meter.ExchangeAsync(() => RestoreAsync(job, round, cancellationToken));
+            warm.MakeRoomFor(replica);
             await LargeArrays.LeaveBehindAsync(job.Network);
         }
         while (replica.Round < round)

@@ -18,6 +18,9 @@ public sealed class WarmWorkers(TimeProvider time) : IDisposable
     /// <summary>Puts a worker's state back for its next task.</summary>
     internal void Return(JobRun run, int worker, WarmWorker state) => _kept.Keep(Key(run, worker), state, state.Bytes);
 
+    /// <summary>Frees memory for a new replica. Only the instance that ends a job clears it, so others still have theirs.</summary>
+    internal void MakeRoomFor(Replica replica) => _kept.MakeRoom(replica.Bytes);
+
     /// <summary>Drops what is kept of a run that is over, or of all.</summary>
     public void Clear(JobRun? run = null) => _kept.Clear(run?.Folder ?? "");
 
