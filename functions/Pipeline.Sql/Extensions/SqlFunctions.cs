@@ -30,8 +30,12 @@ public static class SqlFunctions
     /// <exception cref="ArgumentException">The name is taken, or SQL has no such types.</exception>
     public static void AddTable(string name, Delegate function) => Add(new UserFunction(name, function, isTable: true));
 
-    internal static UserFunction? Find(ReadOnlySpan<char> name) =>
-        s_all.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var function) ? function : null;
+    // An app may have had its own function before SQL got one of that name.
+    internal static UserFunction? Find(ReadOnlySpan<char> name)
+    {
+        if (s_all.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var function)) return function;
+        return name.StartsWith("st_", StringComparison.OrdinalIgnoreCase) ? SpatialFunctions.Find(name.ToString()) : null;
+    }
 
     // A process may configure its app several times.
     private static void Add(UserFunction function)

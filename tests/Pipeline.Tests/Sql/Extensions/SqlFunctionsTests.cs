@@ -32,6 +32,11 @@ public sealed class SqlFunctionsTests : IDisposable
         "select unnest(test_types('2026-12-01', '2026-12-01 10:00:00.5', 12345678.123456789012, '00000000-0000-0000-0000-00000000000a'))",
         "2026-12-01,2026-12-01 10:00:00.5,12345678.123456789012000000,00000000-0000-0000-0000-00000000000a")]
     [InlineData("select n, value from (values (1, 'a b a'), (2, ''), (3, null)) t(n, line), test_words(line)", "1,a 1,a 1,b")]
+    [InlineData("select st_within(p, z), ST_Covers(z, p), st_distance(z, p) from (select st_point(unnest([0, 1, 3, null]), 3) as p, "
+        + "st_geomfromtext('POLYGON((0 0, 6 0, 6 6, 0 6, 0 0), (2 2, 4 2, 4 4, 2 4, 2 2))') as z)",
+        "-,-,- false,false,1.0 false,true,0.0 true,true,0.0")]
+    [InlineData("select round(st_distancesphere('POINT(179 0)', 'POINT(-179 0)'), 2), st_x(st_point(1e-7, 0)), st_y('POINT EMPTY')",
+        "222390.16,1e-07,-")]
     [InlineData("select explode(test_words('a b'))", "a b")]
     [InlineData("select word_number, word, weight from test_tokens('x ''y\"')", "0,x,inf 1,'y\",1.0")]
     [InlineData("select nvl(null, 1), nvl2(null, 1, 2), size([1, 2]), array_join(sort_array(['b', 'a']), '+'), startswith('ab', 'a')",
