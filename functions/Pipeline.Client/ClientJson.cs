@@ -30,6 +30,7 @@ namespace Pipeline.Client;
 [JsonSerializable(typeof(StreamStateView))]
 [JsonSerializable(typeof(StreamWindowsView))]
 [JsonSerializable(typeof(StreamAlerts))]
+[JsonSerializable(typeof(ViewChanges))]
 [JsonSerializable(typeof(DeadLetters))]
 [JsonSerializable(typeof(ResentEvents))]
 [JsonSerializable(typeof(ModelView[]))]

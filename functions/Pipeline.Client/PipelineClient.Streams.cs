@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Jobs;
@@ -48,6 +49,23 @@ public partial class PipelineClient
             body["continuationToken"] = continuationToken;
         return SendAsync(
             HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"api/streams/query?top={top}"), Json(JsonSerializer.SerializeToUtf8Bytes(body, ClientJson.Default.JsonObject)), ClientJson.Default.JobResult, cancellationToken);
+    }
+
+    /// <summary>Yields the rows of a live view and then its changes, until it is cancelled.</summary>
+    /// <param name="view">The view's name.</param>
+    /// <param name="cursor">That of the last page which was applied; null to begin with all rows.</param>
+    /// <param name="cancellationToken">Ends the subscription.</param>
+    public async IAsyncEnumerable<ViewChanges> SubscribeToViewAsync(
+        string view, string? cursor = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var route = $"api/datasets/{Segment(view, "view name")}/changes";
+        while (true)
+        {
+            var query = cursor is null ? "" : $"?cursor={Uri.EscapeDataString(cursor)}";
+            var page = await SendAsync(HttpMethod.Get, route + query, null, ClientJson.Default.ViewChanges, cancellationToken);
+            if (page.Cursor != cursor || page.Reset) yield return page;
+            cursor = page.Cursor;
+        }
     }
 
     /// <summary>Pauses a stream.</summary>

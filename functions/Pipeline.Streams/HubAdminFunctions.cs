@@ -7,6 +7,7 @@ namespace Pipeline.Streams;
 /// <summary>The HTTP API of hubs.</summary>
 public sealed class HubAdminFunctions(HubService hubs)
 {
+    private const int MaxBodyBytes = 4 << 20;
     private const int MaxPartitions = 256;
     private const int MaxRetentionHours = 24 * 365;
 
@@ -40,6 +41,23 @@ public sealed class HubAdminFunctions(HubService hubs)
             throw new SpecException(faults);
         var (view, isNew) = await hubs.CreateAsync(name, partitions, retention, cancellationToken);
         return Responses.Ok(view, isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+    }
+
+    /// <summary>Sends events to a hub: a JSON object, an array of objects, or JSON lines. Returns when the hub has stored all.</summary>
+    [Function("PostEvents")]
+    [RequiresRole(Role.Operator)]
+    [Takes("application/octet-stream")]
+    [Query("partitionKey", "The field whose value is an event's partition key.")]
+    [Answers(204)]
+    [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict)]
+    public async Task<IActionResult> PostAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/hubs/{name}/events")] HttpRequest request,
+        string name,
+        CancellationToken cancellationToken)
+    {
+        var body = await Responses.ReadBodyAsync(request, MaxBodyBytes, cancellationToken);
+        await hubs.SendAsync(name, PostedEvents.Parse(body, request.Query["partitionKey"].ToString()), cancellationToken);
+        return new NoContentResult();
     }
 
     /// <summary>Deletes a hub of the local runtime with its events.</summary>

@@ -67,6 +67,8 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
             if (events.Select(e => KafkaTopic.Of(e.Hub)).FirstOrDefault(topic => topic is not null) is { } kafka)
                 throw new ConflictException(
                     $"Dead letters are not resent to {kafka}, which others may read. Rewind the stream to read them again.");
+            if (events.Exists(e => ViewHub.Is(e.Hub)))
+                throw new ConflictException("The rows of a view cannot be resent. Correct the query, or rewind the stream.");
             foreach (var of in events.GroupBy(e => e.Hub, e => e.Event))
                 await sender.SendAsync(of.Key, [.. of], cancellationToken);
             await store.DeleteAsync(Container, file.Path, cancellationToken);

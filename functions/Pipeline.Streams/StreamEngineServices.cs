@@ -21,7 +21,13 @@ internal static class StreamEngineServices
             .AddSingleton<EventHubLog>()
             .AddSingleton<IPartitionLog>(provider => new SourceLogs(
                 provider.GetRequiredService<EventHubLog>(), provider.GetRequiredService<HubSlots>(), provider.GetService<IKafkaLog>(),
-                provider.GetService<IHubNamespace>()))
+                provider.GetService<IHubNamespace>())
+            {
+                Views = new ViewLogs(provider.GetRequiredService<Changelog>()),
+            })
+            .AddSingleton<Changelog>()
+            .AddSingleton<ViewSubscriptions>()
+            .AddSingleton<ViewInputPlanner>()
             .AddSingleton<SourceSetup>()
             .AddSingleton(provider => new HubService(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<IPartitionLog>(),

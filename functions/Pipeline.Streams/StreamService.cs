@@ -116,7 +116,7 @@ public sealed class StreamService
         updated = updated with { Generation = old.Generation + 1, From = from, Origin = change.Origin, IsReplay = change.IsReplay };
         // A TRUNCATE stays applied only where the new generation starts at it again.
         var truncations = old.Truncations?.Where(t => from.After?.GetValueOrDefault(t.Key, -1) >= t.Value.Sequence - 1).ToDictionary();
-        return StreamChanges.ReadsOtherHub(old, document)
+        return StreamChanges.ReadsOtherHub(old, document) && !change.ReplacesAll
             ? updated with { FirstGeneration = updated.Generation, LogStarts = null, Truncations = null }
             : updated with { Truncations = truncations is { Count: > 0 } ? truncations : null };
     }
@@ -233,7 +233,7 @@ public sealed class StreamService
                 : definition.ReplayLayout,
         };
         // Windows whose first events have expired are not computed again, so only totals can shrink.
-        var loss = active?.Query.IsTotal == true
+        var loss = active?.Query is { IsTotal: true } or { HasKeyedState: true }
             ? await _replays.CheckAsync(active, definition, retained, active.Spec.Rules.AllowsDataLoss, cancellationToken)
             : null;
         if (active is not null)
@@ -255,6 +255,8 @@ public sealed class StreamService
 
     private async Task EnsureIsThereAsync(StreamDefinition definition, StreamStart to, DateTimeOffset now, CancellationToken cancellationToken)
     {
+        if (!to.Earliest && definition.Hubs.Any(ViewHub.Is))
+            throw new SpecException("/to", "The stream reads a view, so it can only begin again with all of its rows. Use 'earliest'.");
         if (to.Time > now)
             throw new SpecException("/to", $"{to.Time:u} is in the future. Specify a past time, or 'now'.");
         var partitions = to.After is null ? [] : await HubPartition.AllAsync(_log, definition.Hubs, cancellationToken);

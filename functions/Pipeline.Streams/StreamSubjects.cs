@@ -34,7 +34,8 @@ internal sealed class StreamSubjects(
         var others = new List<SubjectRest>();
         foreach (var stream in (await definitions.ReadAllAsync(cancellationToken)).Definitions)
         {
-            others.AddRange(stream.Hubs.Append(shuffle.Hub).Select(hub => new SubjectRest($"the log of {KafkaTopic.Describe(hub)}",
+            var hubs = stream.Hubs.Where(hub => !ViewHub.Is(hub)).Append(shuffle.Hub);
+            others.AddRange(hubs.Select(hub => new SubjectRest($"the log of {KafkaTopic.Describe(hub)}",
                 "until the hub's retention period ends; a stream rewound before then reads it again")));
             others.Add(new SubjectRest(
                 $"the deduplication keys, order books, renamed columns and in-flight output of stream '{stream.Name}'",

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Streams;
 
@@ -12,4 +13,10 @@ namespace Pipeline.Streams;
 /// <param name="Partition">The partition that the row came from.</param>
 /// <param name="Row">The row.</param>
 public sealed record StreamAlert(
-    string Name, string When, DateTimeOffset? WindowStart, DateTimeOffset? WindowEnd, int Revision, DateTimeOffset EventTime, string Partition, JsonElement Row);
+    string Name, string When, DateTimeOffset? WindowStart, DateTimeOffset? WindowEnd, int Revision,
+    DateTimeOffset EventTime, string Partition, JsonElement Row)
+{
+    /// <summary>Of an alert that fires once: <c>firing</c> or <c>resolved</c>. Otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Status { get; init; }
+}

@@ -63,7 +63,7 @@ internal sealed class CommandLine
             new CancelCommand(), new RestartCommand(),
         ]),
         new("Run jobs regularly", [new SchedulesCommand(), new SubscriptionsCommand(), new BackfillCommand()]),
-        new("Process events", [new StreamCommand(), new SendCommand(), new HubsCommand()]),
+        new("Process events", [new StreamCommand(), new SendCommand(), new SubscribeCommand(), new HubsCommand()]),
         new("Train and use models", [new TrainCommand(), new PredictCommand(), new EvaluateCommand(), new ModelsCommand()]),
         new("Run programs", [new ExecCommand(), new VolunteerCommand()]),
         new("Control access and protect data",

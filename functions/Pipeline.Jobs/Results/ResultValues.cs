@@ -14,7 +14,8 @@ internal static class ResultValues
     public static string ForText(IEnumerable<ColumnSchema> columns) =>
         string.Join(", ", columns.Select(c => $"{Text(SqlText.Name(c.Name), DuckDbType.Parse(c.Type))} AS {SqlText.Name(c.Name)}"));
 
-    private static string Json(string value, string type) => Change(value, DuckDbType.Parse(type), 0) ?? value;
+    /// <summary>The SQL that prepares one value for JSON.</summary>
+    public static string Json(string value, string type) => Change(value, DuckDbType.Parse(type), 0) ?? value;
 
     private static string Text(string value, DuckDbType type) => type.Name switch
     {

@@ -15,6 +15,9 @@ internal sealed record StreamRules
     /// <summary>How long a key is retained after its last event, in microseconds; null for no limit.</summary>
     public long? Ttl { get; init; }
 
+    /// <summary>The process function that takes the query's rows; null for none.</summary>
+    public ProcessCall? Process { get; init; }
+
     /// <summary>Whether windows without events are emitted.</summary>
     public bool EmptyWindows { get; init; }
 

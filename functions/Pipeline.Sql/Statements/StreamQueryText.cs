@@ -4,7 +4,8 @@ namespace Pipeline.Sql;
 internal static class StreamQueryText
 {
     public static bool HasFlinkSyntax(string query) =>
-        SqlTokens.Contains(query, "`") || SqlTokens.Contains(query, "SYSTEM_TIME") || WindowTables.Translate(query) != query;
+        SqlTokens.Contains(query, "`") || SqlTokens.Contains(query, "SYSTEM_TIME") || SqlTokens.Contains(query, "MATCH_RECOGNIZE")
+        || WindowTables.Translate(query) != query;
 
     /// <summary>The tables, in the order written.</summary>
     public static IEnumerable<string> Tables(string query) =>

@@ -38,6 +38,9 @@ internal sealed record HistoryPlan(IReadOnlyList<RememberedEvents> Tables, IRead
     /// <summary>The column with the number of the batch that an event came with.</summary>
     public const string Batch = SplitNames.Prefix + "batch";
 
+    /// <summary>What running aggregates keep of the emitted events; null if there are none.</summary>
+    public AccumulatorPlan? Accumulators { get; init; }
+
     /// <summary>The name of a table of remembered events.</summary>
     public static string TableName(int index) => $"{SplitNames.Prefix}events{SqlText.Number(index)}";
 

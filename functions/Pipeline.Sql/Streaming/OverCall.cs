@@ -7,6 +7,12 @@ internal sealed class OverCall(ExpressionCompiler compiler, Assignment call)
 {
     public JsonObject Tree { get; } = compiler.Parse([call.Value.Text])[0];
 
+    public PlanColumn Column => call.Column;
+
+    /// <summary>Whether its frame is all rows up to the current one.</summary>
+    public bool IsOfAllBefore => !Tree.Objects("arg_orders").Any() && Tree.Text("start") == "UNBOUNDED_PRECEDING"
+        && Tree.Text("end").StartsWith("CURRENT_ROW", StringComparison.Ordinal) && Tree.Text("exclude_clause") == "NO_OTHER";
+
     public bool IsRowNumber => Tree.Type() == "WINDOW_ROW_NUMBER";
 
     public List<SqlExpr> Partitions => [.. Tree.Objects("partitions").Select(compiler.Compile)];
@@ -26,6 +32,13 @@ internal sealed class OverCall(ExpressionCompiler compiler, Assignment call)
             + Clause("ORDER BY", Order.Concat(order).Select(key => $"{key.Value} {key.Direction}"));
         var value = compiler.FromText($"{text[..over]}OVER ({clauses}{frame}");
         return call with { Value = value, PartitionBy = [.. partitions.Union(call.PartitionBy)] };
+    }
+
+    /// <summary>The OVER clause of a call.</summary>
+    public static string WindowOf(Assignment call)
+    {
+        var text = call.Value.Text;
+        return text[SqlTokens.Spans(text).Last(span => text[span.Start..span.End] == "OVER").Start..];
     }
 
     /// <summary>A clause and a space; nothing without items.</summary>

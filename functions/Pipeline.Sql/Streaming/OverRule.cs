@@ -36,13 +36,16 @@ internal sealed class OverRule(BoundStream query, WindowNode node)
         var isSameKey = SqlWriter.Where(keys.Select(key => $"{SqlText.Name(key.Title)} IS NOT DISTINCT FROM {key}"));
         if (keys.Count > 0) isWanted += $" AND EXISTS (SELECT 1 FROM {_events.DueSql}{isSameKey})";
 
-        // Events of the same time are in the order of their partition.
-        var ordered = _calls.Select(call =>
-            call.With([], call.Tree.Text("start").Contains("_RANGE", StringComparison.Ordinal) ? [] : [SortKey.By(_events.Sequence)]));
-        var rows = new WindowNode(_events.Where(isWanted), [.. ordered]).Where([query.Compiler.FromText(_events.IsDue)]);
+        var running = new RunningAggregates(query.Compiler, _events, keys);
+        var calls = _calls.SelectMany(call => IsRunning(call) ? running.Split(call, Ordered(call)) : [Ordered(call)]);
+        var (rows, accumulators) =
+            running.Merge(new WindowNode(_events.Where(isWanted), [.. calls]).Where([query.Compiler.FromText(_events.IsDue)]));
         var retained = _events.RetainedSql([], partitions, needs);
         var table = new RememberedEvents(_events.Events, keys.ConvertAll(key => key.Title), 0, needs.Max(need => need.Length), retained);
-        return new BufferedRows(node, new Dictionary<int, RememberedEvents> { [_events.Source] = table }, [], [rows]);
+        return new BufferedRows(node, new Dictionary<int, RememberedEvents> { [_events.Source] = table }, [], [rows])
+        {
+            Accumulators = accumulators,
+        };
     }
 
     private static bool LooksAhead(OverCall call) =>
@@ -50,6 +53,18 @@ internal sealed class OverRule(BoundStream query, WindowNode node)
 
     private static LookBack? Events(long? count, bool areFirst, SqlExpr? withValue = null) =>
         count is >= 0 and <= MaxRows ? new LookBack(0, count.Value, areFirst, withValue) : null;
+
+    // Events of the same time are in the order of their partition. In a RANGE, they are peers.
+    private Assignment Ordered(OverCall call)
+    {
+        var hasPeers = call.Tree.Text(IsRunning(call) ? "end" : "start").Contains("_RANGE", StringComparison.Ordinal);
+        return call.With([], hasPeers ? [] : [SortKey.By(_events.Sequence)]);
+    }
+
+    // A query that may store its events has done so in earlier versions, and its checkpoints must still fit.
+    private bool IsRunning(OverCall call) => call.IsOfAllBefore && RunningAggregates.Supports(call) && query.CanSplit
+        && call.Partitions.TrueForAll(key => key.AsColumn is { } column && _events.Scan.Read.Contains(column))
+        && query.Rules.Layout == StateLayout.Current && !MaintainedRule.MayStoreSources(query);
 
     private bool IsByTime(OverCall call) => call.Order is [{ IsDescending: false } key] && key.Value.AsColumn == _events.Time
         && _released.IsKnownToOver(node, "orders", _events.Time);
@@ -64,7 +79,8 @@ internal sealed class OverRule(BoundStream query, WindowNode node)
         "WINDOW_ROW_NUMBER" => $"row_number() can only select the first events per key, up to {MaxRows}: "
             + "QUALIFY row_number() OVER (…) = 1. To count all, use count(*) with GROUP BY",
         _ => "A window function over a stream needs a bounded look-back to limit its state: lag(x, 3), or OVER (… ROWS 10 PRECEDING), "
-            + "or OVER (… RANGE INTERVAL '1 hour' PRECEDING). For totals over all events, use GROUP BY instead of OVER",
+            + "or OVER (… RANGE INTERVAL '1 hour' PRECEDING). Only sum, count, avg, min and max can cover all earlier events, "
+            + "partitioned by columns of the source",
     };
 
     private async Task<LookBack?> LookBackAsync(OverCall call)
@@ -73,11 +89,11 @@ internal sealed class OverRule(BoundStream query, WindowNode node)
         var arguments = tree.Objects("children").ToList();
         var value = tree.Flag("ignore_nulls") ? query.Compiler.Compile(arguments[0]) : null;
         var hasOwnOrder = tree.Objects("arg_orders").Any();
-        var isAllBefore = !hasOwnOrder && tree.Text("start") == "UNBOUNDED_PRECEDING"
-            && tree.Text("end").StartsWith("CURRENT_ROW", StringComparison.Ordinal) && tree.Text("exclude_clause") == "NO_OTHER";
+        var isAllBefore = call.IsOfAllBefore;
         return tree.Type() switch
         {
             _ when LooksAhead(call) => null,
+            _ when IsRunning(call) => new LookBack(),
             "WINDOW_LAG" when !hasOwnOrder => Events(tree.Object("offset_expr") is { } offset ? offset.WholeNumber() : 1, false, value),
             "WINDOW_ROW_NUMBER" when !hasOwnOrder => Events(MaxRowNumber(), areFirst: true),
             "WINDOW_FIRST_VALUE" when isAllBefore => Events(1, areFirst: true, value),

@@ -20,7 +20,7 @@ internal abstract record StreamPlan(IReadOnlyList<ColumnSchema> Result)
 internal sealed record RowPlan(IReadOnlyList<ColumnSchema> Result, IReadOnlyList<string> Queries) : StreamPlan(Result);
 
 /// <summary>Buffers recent events, and emits each row once.</summary>
-internal sealed record BufferedPlan(IReadOnlyList<ColumnSchema> Result, HistoryPlan History) : StreamPlan(Result);
+internal record BufferedPlan(IReadOnlyList<ColumnSchema> Result, HistoryPlan History) : StreamPlan(Result);
 
 /// <summary>Turns events into states that can be shuffled and merged, with one partial query for each source.</summary>
 internal abstract record StatePlan(IReadOnlyList<ColumnSchema> Result, IReadOnlyList<string> Partials, WindowedPlan State)

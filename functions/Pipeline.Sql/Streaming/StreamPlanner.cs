@@ -15,7 +15,7 @@ internal static class StreamPlanner
         try
         {
             var query = await new StreamBinder(binder, sql, sources, references, cancellationToken).BindAsync();
-            var plan = await ChooseAsync(query);
+            var plan = query.Rules.Process is { } call ? await ProcessRule.PlanAsync(query, call) : await ChooseAsync(query);
             return plan with { Lineage = new ResultLineage(query, plan.Result) };
         }
         catch (CannotSplitException e)

@@ -18,6 +18,9 @@ internal sealed record BufferedRows(
     PlanNode Node, IReadOnlyDictionary<int, RememberedEvents> Tables, IReadOnlyList<(int Source, PlanNode Rows)> OnArrival,
     IReadOnlyList<PlanNode> OnTime) : StreamRows
 {
+    /// <inheritdoc cref="HistoryPlan.Accumulators"/>
+    public AccumulatorPlan? Accumulators { get; init; }
+
     public bool IsTemporalJoin => Tables.Values.Any(table => table.Events.Rules.HasDeletes);
 
     public IReadOnlyList<string> Description => IsTemporalJoin ? ["joins each event with the row as it was at the event's time"] : [];
@@ -27,7 +30,10 @@ internal sealed record BufferedRows(
     {
         string Sql(PlanNode rows) => SqlNode.Statement(StreamShape.Prune(StreamShape.Replace(root, Node, rows)));
         return new HistoryPlan([.. Tables.OrderBy(table => table.Key).Select(table => table.Value)],
-            [.. OnArrival.Select(step => (step.Source, Sql(step.Rows)))], [.. OnTime.Select(Sql)], Waits: OnArrival.Count == 0);
+            [.. OnArrival.Select(step => (step.Source, Sql(step.Rows)))], [.. OnTime.Select(Sql)], Waits: OnArrival.Count == 0)
+        {
+            Accumulators = Accumulators,
+        };
     }
 }
 

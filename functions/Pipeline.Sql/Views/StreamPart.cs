@@ -21,6 +21,12 @@ internal enum StreamPartKind
     PlainView = 4,
 }
 
+/// <summary>A live view whose changelog a stream reads.</summary>
+/// <param name="View">Its name.</param>
+/// <param name="Columns">The columns that are read.</param>
+/// <param name="IsAppendOnly">Whether its own stream only adds rows.</param>
+internal sealed record ViewInput(string View, IReadOnlyList<ColumnSchema> Columns, bool IsAppendOnly);
+
 /// <summary>A source, a materialized view over one, or a sink.</summary>
 /// <param name="Kind">Which of them.</param>
 /// <param name="Options">Its fields of a stream's spec, as a JSON object.</param>
@@ -38,6 +44,10 @@ internal sealed record StreamPart(StreamPartKind Kind, string Options = "{}")
     /// <summary>Whether the queries of the live views that it reads are inlined. Until 1.4, those views were reference tables.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool InlinesViews { get; init; }
+
+    /// <summary>The live views whose changelogs it reads instead; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ViewInput>? ViewInputs { get; init; }
 
     /// <summary>Its kind in the catalog.</summary>
     public RelationKind RelationKind() => Kind switch

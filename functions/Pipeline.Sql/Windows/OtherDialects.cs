@@ -8,7 +8,8 @@ internal static partial class OtherDialects
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.NonBacktracking;
     private const string Name = """(?:[\w.]+|"[^"]*"|`[^`]*`|\[[^\]]*\])""";
 
-    private const string Pattern = "MATCH_RECOGNIZE is not supported. Look back from the pattern's last event with OVER; for three "
+    private const string Pattern = "MATCH_RECOGNIZE is not supported. For any pattern, write a KeyedProcessFunction in C#. "
+        + "Or look back from the pattern's last event with OVER; for three "
         + "failures and then a success: SELECT k, {0} FROM events QUALIFY kind = 'ok' AND count(*) FILTER (kind = 'fail') "
         + "OVER (PARTITION BY k ORDER BY {0} ROWS BETWEEN 3 PRECEDING AND 1 PRECEDING) = 3";
 

@@ -28,12 +28,13 @@ internal sealed record TableDiff(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<De
         var removed = actions.Select(action => action.Remove).Where(file => file?.DataChange == true).Select(file => file!.Path)
             .ToHashSet();
         // Only the action that added a file has its statistics.
-        var earlier = removed.Count == 0 ? [] : (await ReadAsync(log, table, from, ct)).Files.Values;
+        var earlier = removed.Count == 0 ? [] : (await ReadVersionAsync(log, table, from, ct)).Files.Values;
         List<DeltaAdd> left = [.. earlier.Concat(added).Where(file => removed.Contains(file.Path)).DistinctBy(file => file.Key)];
         return new TableDiff(added.FindAll(file => file.DataChange), left);
     }
 
-    private static async Task<DeltaSnapshot> ReadAsync(DeltaLog log, DeltaSnapshot table, long version, CancellationToken ct)
+    /// <exception cref="UntrackedRowsException">It is no longer retained.</exception>
+    public static async Task<DeltaSnapshot> ReadVersionAsync(DeltaLog log, DeltaSnapshot table, long version, CancellationToken ct)
     {
         try
         {
@@ -48,5 +49,5 @@ internal sealed record TableDiff(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<De
     private static bool IsSameSchema(DeltaMetadata one, DeltaMetadata other) =>
         one.SchemaString == other.SchemaString && one.PartitionColumns.SequenceEqual(other.PartitionColumns);
 
-    private static UntrackedRowsException Expired() => new("the version that was read last is no longer retained");
+    public static UntrackedRowsException Expired() => new("the version that was read last is no longer retained");
 }

@@ -28,6 +28,7 @@ internal static class ChangingSources
 
     private static StreamSpec Declare(StreamSpec spec, string at, bool isJoined, List<SpecFault> faults)
     {
+        if (ViewHub.Is(spec.Hub)) return ViewRules.Declare(spec, at, faults);
         var hasKey = spec.Rules.PrimaryKey.Count > 0;
         if (hasKey && spec.Deduplicate is not null)
             faults.Add(new("/deduplicate", "Remove it: with a 'primaryKey', a repeated event only replaces its row."));

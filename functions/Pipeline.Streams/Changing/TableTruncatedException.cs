@@ -7,7 +7,7 @@ internal sealed record TruncatePosition(long Sequence, int Record);
 
 /// <summary>A partition has reached a TRUNCATE. That concerns all partitions, so the stream starts a new generation behind it.</summary>
 internal sealed class TableTruncatedException(int partition, TruncatePosition position, long enqueued)
-    : Exception("The table was truncated; the stream is restarting after that event."), IConflict
+    : RestartException("The table was truncated; the stream is restarting after that event.")
 {
     /// <summary>The partition, by <see cref="HubPartition"/>.</summary>
     public int Partition => partition;

@@ -19,7 +19,8 @@ internal static class TotalsChanges
         IStreamSink sink, StreamOutput output, TotalsBase? previous, StreamQuery query, StateStore states, IStreamFence fence,
         CancellationToken cancellationToken)
     {
-        if (!query.IsTotal || !sink.TakesChanges || (previous is null && sink.Key is not { Count: > 0 }))
+        var condition = sink is AlertSink { FiresOnce: true } alert ? alert.Condition : null;
+        if (!query.IsTotal || !sink.TakesChanges || (previous is null && condition is null && sink.Key is not { Count: > 0 }))
         {
             await sink.PublishAsync(output, fence, cancellationToken);
             return;
@@ -37,7 +38,10 @@ internal static class TotalsChanges
             var key = sink.Key is null ? query.Plan.ResultKey : sink.Key is [] ? null : PositionsOf(sink.Key, output.Columns);
             if (sink.Key is not null && key is not null)
                 output.Report?.NoteDuplicates(sink, KeepOneRowOfEachKey(session, columns, key, cancellationToken));
-            output = await CompareAsync(session, output with { File = file, Key = key }, previous?.RepeatsAll ?? true, cancellationToken);
+            output = output with { File = file, Key = key };
+            var repeatsAll = previous?.RepeatsAll ?? true;
+            var (deleted, changed) = condition is null ? Changes(output, repeatsAll) : Transitions(output, condition, repeatsAll);
+            output = await WriteAsync(session, output, deleted, changed, cancellationToken);
         }
 
         if (output.Rows > 0) await sink.PublishAsync(output, fence, cancellationToken);
@@ -65,17 +69,36 @@ internal static class TotalsChanges
         return repeats;
     }
 
-    private static async Task<StreamOutput> CompareAsync(
-        DuckDbSession session, StreamOutput output, bool repeatsAll, CancellationToken cancellationToken)
+    private static (string Deleted, string Changed) Changes(StreamOutput output, bool repeatsAll)
+    {
+        var (deleted, changed) = output.Key is { } key
+            ? ($"FROM former ANTI JOIN latest ON {Same(output, key)}",
+                $"FROM latest ANTI JOIN former ON {Same(output, Enumerable.Range(0, output.Columns.Count))}")
+            : ("FROM former EXCEPT ALL FROM latest", "FROM latest EXCEPT ALL FROM former");
+        return (deleted, repeatsAll ? "FROM latest" : changed);
+    }
+
+    // A key whose condition has ended comes with its new row, or with its last one if it has none.
+    private static (string Ended, string Begun) Transitions(StreamOutput output, AlertCondition condition, bool repeatsAll)
+    {
+        var (same, holds) = (Same(output, output.Key!), $"coalesce(CAST(({condition.Text}\n) AS BOOLEAN), false)");
+        var (fired, firing) = ($"(FROM former WHERE {holds}) former", $"(FROM latest WHERE {holds}) latest");
+        var ended = $"FROM (FROM latest WHERE NOT {holds}) latest SEMI JOIN {fired} ON {same} "
+            + $"UNION ALL FROM {fired} ANTI JOIN latest ON {same}";
+        return (ended, repeatsAll ? $"FROM {firing}" : $"FROM {firing} ANTI JOIN {fired} ON {same}");
+    }
+
+    private static string Same(StreamOutput output, IEnumerable<int> key)
     {
         var columns = ParquetCarrier.WithStoredNames(output.Columns);
-        string Same(IEnumerable<int> key) => string.Join(" AND ", key.Select(i => SqlText.Name(columns[i].Name))
+        return string.Join(" AND ", key.Select(i => SqlText.Name(columns[i].Name))
             .Select(name => $"former.{name} IS NOT DISTINCT FROM latest.{name}").Prepend("true"));
+    }
 
-        var deleted = output.Key is { } key ? $"FROM former ANTI JOIN latest ON {Same(key)}" : "FROM former EXCEPT ALL FROM latest";
-        var changed = repeatsAll ? "FROM latest"
-            : output.Key is null ? "FROM latest EXCEPT ALL FROM former"
-            : $"FROM latest ANTI JOIN former ON {Same(Enumerable.Range(0, columns.Count))}";
+    private static async Task<StreamOutput> WriteAsync(
+        DuckDbSession session, StreamOutput output, string deleted, string changed, CancellationToken cancellationToken)
+    {
+        var columns = ParquetCarrier.WithStoredNames(output.Columns);
         var count = session.Create("deleted", deleted, cancellationToken);
         var rows = await session.WriteResultAsync(
             $"SELECT * EXCLUDE ({SplitNames.Order}) FROM (SELECT 0 AS {SplitNames.Order}, * FROM deleted UNION ALL "

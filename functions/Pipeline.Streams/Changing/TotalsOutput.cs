@@ -7,6 +7,9 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
 
     private KeptResult? Last => session.State.Results is [.., var last] ? last : null;
 
+    private bool SinksHaveInherited =>
+        Stream.Definition.Delivered == new DeliveredResult(Stream.Definition.Generation, Stream.Definition.SpecVersion);
+
     /// <summary>Whether the partition emits totals.</summary>
     public bool IsEmitter =>
         Stream.Query.IsTotal && session.Place.Stage == (Stream.Compiled.IsShuffled ? StreamStage.Shuffle : StreamStage.Input);
@@ -53,7 +56,7 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
         if (!Stream.Compiled.Sinks.Any(sink => sink.TakesChanges))
             return null;
         if (Last is not { } last)
-            return session.State.Inherited is { } inherited ? new TotalsBase(inherited, RepeatsAll: true) : null;
+            return session.State.Inherited is { } inherited ? new TotalsBase(inherited, RepeatsAll: !SinksHaveInherited) : null;
         if (!last.IsPart && session.Task.Incremental?.IsPart != true)
             return new TotalsBase(last.Blob, IsOutdated);
         return await FormerAsync(closed, cancellationToken);

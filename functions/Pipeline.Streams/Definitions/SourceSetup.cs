@@ -23,7 +23,7 @@ internal sealed class SourceSetup(
     /// <summary>Finds connections that the settings lack, and names that no hub can have.</summary>
     public void Check(StreamSpec spec, List<SpecFault> faults)
     {
-        foreach (var (index, source) in spec.Sources.Index())
+        foreach (var (index, source) in spec.Sources.Index().Where(source => !ViewHub.Is(source.Item.Hub)))
         {
             var at = index == 0 ? "" : $"/join/{SpecReader.Escape(spec.Joins[index - 1].Name)}";
             if (KafkaTopic.Of(source.Hub) is { } topic)
@@ -76,7 +76,8 @@ internal sealed class SourceSetup(
 
     /// <summary>Whether a hub is a local one that does not exist yet.</summary>
     public bool IsNew(string hub) =>
-        local is { IsInUse: true } && KafkaTopic.Of(hub) is null && !local.Names.Contains(hub, StringComparer.OrdinalIgnoreCase);
+        local is { IsInUse: true } && KafkaTopic.Of(hub) is null && !ViewHub.Is(hub)
+        && !local.Names.Contains(hub, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Says that a hub is new, as its name may be a typo.</summary>
     public string DescribeNew(string hub) =>

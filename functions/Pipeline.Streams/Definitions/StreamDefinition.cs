@@ -59,6 +59,10 @@ public sealed record StreamDefinition(
     [JsonInclude]
     internal IReadOnlyDictionary<int, long>? CatchUpTo { get; init; }
 
+    /// <summary>The generation and <see cref="SpecVersion"/> whose sinks have all inherited rows already; null for none.</summary>
+    [JsonInclude]
+    internal DeliveredResult? Delivered { get; init; }
+
     /// <summary>The TRUNCATEs that the generation begins behind, by partition; null for none.</summary>
     [JsonInclude]
     internal IReadOnlyDictionary<int, TruncatePosition>? Truncations { get; init; }
@@ -97,7 +101,14 @@ public sealed record StreamDefinition(
         .. spec.TryGetProperty("join", out var joins) ? joins.EnumerateObject().Select(j => HubOf(j.Value)) : [],
     ];
 
-    private static string HubOf(JsonElement source) => source.TryGetProperty("topic", out var topic) && topic.GetString() is { } name
-        ? new KafkaTopic(source.GetProperty("kafka").GetString()!, name).Hub
-        : source.GetProperty("hub").GetString()!;
+    private static string HubOf(JsonElement source)
+    {
+        if (source.TryGetProperty("view", out var field) && field.GetString() is { } view) return ViewHub.NameOf(view);
+        return source.TryGetProperty("topic", out var topic) && topic.GetString() is { } name
+            ? new KafkaTopic(source.GetProperty("kafka").GetString()!, name).Hub
+            : source.GetProperty("hub").GetString()!;
+    }
 }
+
+/// <summary>A version of a stream whose first output need not repeat the rows that it has inherited.</summary>
+internal sealed record DeliveredResult(int Generation, int SpecVersion);

@@ -16,7 +16,7 @@ internal sealed class StreamUses : IDataUses
         string[] models = stream.Model is { } model ? [DataUse.Model(model.Model)] : [];
         var use = new DataUse(
             CompiledStream.OwnerOf(stream.Name),
-            [.. tables, .. stream.Hubs.Select(DataUse.Hub), .. models],
+            [.. tables, .. stream.Hubs.Select(ViewHub.SubjectOf), .. models],
             [.. StreamDatasets.Of(stream.Spec).Select(DataUse.Dataset), .. StreamDatasets.HubsOf(stream.Spec).Select(DataUse.Hub)])
         {
             Owner = stream.Owner,

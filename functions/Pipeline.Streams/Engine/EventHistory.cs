@@ -28,12 +28,16 @@ internal sealed class EventHistory : IDisposable
     public EventHistory(DuckDbSession session, HistoryPlan plan, IRowTarget output, IReadOnlyList<string> scans)
     {
         (_session, _plan, _output) = (session, plan, output);
+        Accumulators = plan.Accumulators is { } running ? new Accumulators(session, running) : null;
         for (var i = 0; i < plan.Tables.Count; i++)
         {
             session.Execute($"CREATE TABLE {HistoryPlan.TableName(i)} AS {SqlText.EmptySelect(Columns(i))}");
             _inserts.Add(session.Prepare($"INSERT INTO {HistoryPlan.TableName(i)} SELECT *, {StatementValues.First} FROM {scans[i]}()"));
         }
     }
+
+    /// <inheritdoc cref="HistoryPlan.Accumulators"/>
+    public Accumulators? Accumulators { get; }
 
     /// <summary>How many there are.</summary>
     public long Count { get; private set; }
@@ -157,6 +161,7 @@ internal sealed class EventHistory : IDisposable
     {
         if (Count == 0) return;
         foreach (var sql in _plan.OnTime) _output.Append(HistoryPlan.Fill(sql, _horizon, horizon, _settled), cancellationToken);
+        Accumulators?.Add([_horizon, horizon, _settled], cancellationToken);
     }
 
     private long Latest() => _session.Read(

@@ -7,7 +7,7 @@ namespace Pipeline.Streams;
 /// The result of an <see cref="IncrementalQuery"/> as it was emitted. Its changes are checkpointed with the state: computing it again may
 /// break ties otherwise or see other reference rows, and sinks must be told what they have to delete.
 /// </summary>
-internal sealed class ResultTable
+internal sealed class ResultTable : ICheckpointedTable
 {
     /// <summary>The column of a state's files that has the weight of a result row, and is null in other rows.</summary>
     public const string FileWeight = SplitNames.Prefix + "result_weight";

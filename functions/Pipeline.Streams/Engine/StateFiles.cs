@@ -8,10 +8,10 @@ namespace Pipeline.Streams;
 /// <param name="deduplicator">The keys; null if events are not deduplicated.</param>
 /// <param name="state">The states; null if the query has no windows.</param>
 /// <param name="history">The events that are remembered; null if the query looks at none.</param>
-/// <param name="result">The emitted result; null if it is not maintained incrementally.</param>
+/// <param name="result">A maintained result, accumulators, or the states of a process function; otherwise null.</param>
 internal sealed partial class StateFiles(
     OperatorContext context, EventDeduplicator? deduplicator, WindowState? state = null, EventHistory? history = null,
-    ResultTable? result = null)
+    ICheckpointedTable? result = null)
 {
     /// <summary>Whether a snapshot is as cheap as a delta, and takes the place of many.</summary>
     public bool IsMostlyForgotten => IsPlain && result is null && state?.IsMostlyForgotten == true;

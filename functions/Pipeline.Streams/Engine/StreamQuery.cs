@@ -69,6 +69,12 @@ public sealed class StreamQuery
 
     internal StreamPlan Plan { get; }
 
+    /// <summary>Whether each of its rows may depend on all earlier events of a key.</summary>
+    internal bool HasKeyedState => Plan is ProcessPlan || History?.Accumulators is not null;
+
+    /// <summary>What its <see cref="ProcessPlan"/> calls; null for other plans.</summary>
+    internal ProcessFunction? Function { get; private init; }
+
     /// <summary>The layout of its states; null if it emits plain rows.</summary>
     internal WindowedPlan? State => (Plan as StatePlan)?.State;
 
@@ -131,6 +137,16 @@ public sealed class StreamQuery
         return new StreamQuery(Sql, Sources, References, plan) { IsAlwaysShuffled = isSeeded };
     }
 
+    /// <summary>The same with the function that its <see cref="ProcessPlan"/> calls.</summary>
+    /// <exception cref="SqlException">The query lacks one of its inputs.</exception>
+    internal StreamQuery Calling(ProcessFunction function)
+    {
+        var missing = function.Inputs.Select(one => one.Name).Except(Result.Select(one => one.Name), StringComparer.OrdinalIgnoreCase);
+        return missing.FirstOrDefault() is { } name
+            ? throw StreamChecks.CannotRun($"the process function {function.Name} needs a column '{name}'. Add it to the SELECT")
+            : new StreamQuery(Sql, Sources, References, Plan with { Result = function.Outputs }) { Function = function };
+    }
+
     /// <summary>The same with all states in one partition.</summary>
     internal StreamQuery InOnePartition() => new(Sql, Sources, References, (StatePlan)Plan with { State = State!.PartitionedBy([]) });
 
@@ -152,6 +168,7 @@ public sealed class StreamQuery
     /// <summary>Whether this query can go on with the events that another one remembers: they are in the same places, and wait for the same moments.</summary>
     internal bool GoesOnWithEventsOf(StreamQuery other) =>
         History is { } history && other.History is { } before && (history.Waits, history.OnTime.Count, history.Tables.Count) == (before.Waits, before.OnTime.Count, before.Tables.Count)
+        && history.Accumulators?.DueSql == before.Accumulators?.DueSql
         && history.Tables.Zip(before.Tables).All(t => t.First.Keys.SequenceEqual(t.Second.Keys) && (!HasWaitingRows || t.First.Reach == t.Second.Reach));
 
     /// <summary>An event is late once the watermark, less the allowed lateness, is so many microseconds behind it; null where windows decide, or nothing does.</summary>

@@ -78,6 +78,9 @@ public sealed class StreamTask : IDisposable
     /// <summary>What maintains the result; null if it is computed from the states of its windows alone.</summary>
     internal IncrementalQuery? Incremental => (_operator as MaintainedOperator)?.Query;
 
+    /// <summary>The earliest timer of a process function, in microseconds since 1970; null for none.</summary>
+    internal long? NextTimer => (_operator as ProcessOperator)?.States.NextTimer;
+
     /// <summary>The partition of their hub that the next events are from.</summary>
     internal int Partition { get; set; }
 

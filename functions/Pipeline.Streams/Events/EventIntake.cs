@@ -187,6 +187,21 @@ internal sealed class EventIntake
             Counters = Counters with { Events = Counters.Events + 1 };
     }
 
+    /// <summary>Moves on to a version of a view, whose rows all have that as their sequence number.</summary>
+    public void BeginVersion(long version, long now)
+    {
+        (LastSequence, LastEnqueued, IsDirty) = (version, Math.Max(now, LastEnqueued ?? now), true);
+        AdvanceTo(now - _delay);
+    }
+
+    /// <summary>Takes a row of that version. Each gets a later time, by which stored rows are told apart.</summary>
+    public void TakeRow(ReadOnlyMemory<byte> json)
+    {
+        var row = new StreamEvent(json, LastSequence, (++LastEnqueued)!.Value, null);
+        if (Read(row, out var time) is { } reason) Refuse(row, reason);
+        else Place(row, time);
+    }
+
     // An update is a retraction and an insert. Its second half is checked before its first counts.
     private void Take(in StreamEvent change, IReadOnlyList<(ReadOnlyMemory<byte> Body, string? Fault)> records, int index)
     {

@@ -22,7 +22,7 @@ internal sealed class LogMove(StreamGenerations generations, WorkerServices serv
         {
             var (source, partition) = HubPartition.Of(place.Partition);
             var (hub, (state, _)) = (stream.Hubs[source], await states.LoadAsync(place, cancellationToken));
-            if (partition >= await log.CountPartitionsAsync(hub, cancellationToken))
+            if (ViewHub.Is(hub) || partition >= await log.CountPartitionsAsync(hub, cancellationToken))
                 continue;
             var range = await log.RangeAsync(hub, partition, cancellationToken);
             if (!await LogIdentity.IsReplacedAsync(log, hub, partition, range, state, cancellationToken))
@@ -41,7 +41,7 @@ internal sealed class LogMove(StreamGenerations generations, WorkerServices serv
         foreach (var place in await services.States.PlacesAsync(stream.Name, stream.Generation, cancellationToken))
             stored[place] = (await services.States.LoadAsync(place, cancellationToken)).State;
         var (moved, read) = (new Dictionary<int, long>(), new List<LastRead>());
-        foreach (var (source, hub) in stream.Hubs.Index().Where(hub => KafkaTopic.Of(hub.Item) is null))
+        foreach (var (source, hub) in stream.Hubs.Index().Where(hub => KafkaTopic.Of(hub.Item) is null && !ViewHub.Is(hub.Item)))
         {
             var created = await services.Log.CreatedAtAsync(hub, cancellationToken);
             foreach (var partition in Enumerable.Range(0, await services.Log.CountPartitionsAsync(hub, cancellationToken)))

@@ -18,7 +18,7 @@ internal sealed class ReplayGuard(StreamChanges changes, IPartitionLog log)
         var losses = new List<string>();
         foreach (var (source, hub) in old.Definition.Hubs.Index().Take(next.Hubs.Count))
         {
-            if (retained.Contains(source) || !StreamChanges.SameHub(hub, next.Hubs[source]))
+            if (retained.Contains(source) || ViewHub.Is(hub) || !StreamChanges.SameHub(hub, next.Hubs[source]))
                 continue;
             var expired = 0L;
             foreach (var partition in Enumerable.Range(0, await log.CountPartitionsAsync(hub, ct)))

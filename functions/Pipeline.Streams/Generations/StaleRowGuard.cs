@@ -75,7 +75,8 @@ internal sealed class StaleRowGuard(StreamChanges changes, ReferenceTables refer
         return next;
     }
 
-    private static string TargetOf(IStreamSink sink) => sink.Dataset ?? sink.LeavesBy ?? "";
+    private static string TargetOf(IStreamSink sink) =>
+        sink is AlertSink alert ? $"alert/{alert.Name}" : sink.Dataset ?? sink.LeavesBy ?? "";
 
     private static bool IsSameLog(StreamDefinition old, StreamDefinition next, int partition) =>
         HubPartition.Of(partition).Source is var source && source < Math.Min(old.Hubs.Count, next.Hubs.Count)

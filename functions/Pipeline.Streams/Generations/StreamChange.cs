@@ -13,6 +13,9 @@ internal sealed record StreamChange(string Says, StreamStart? From = null, bool 
     /// <summary>The sources whose stored rows the new generation takes over.</summary>
     public IReadOnlyList<int> Retained { get; init; } = [];
 
+    /// <summary>Whether its output replaces that of all earlier generations, even those that have read other sources.</summary>
+    public bool ReplacesAll { get; init; }
+
     /// <summary>Whether the tables of temporal joins are read again.</summary>
     public bool RereadsTables { get; init; }
 
@@ -27,7 +30,7 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 
     // What tells which events there are, and what is in them. The columns may become more.
     private static readonly string[] s_events = ["hub", "format", "properties", "eventTime", "partitionKey", "join", "tables",
-        "deduplicate", "primaryKey"];
+        "deduplicate", "primaryKey", "appendOnly", "process"];
 
     // What decides about the results beside these.
     private static readonly string[] s_results = ["columns", "query", "score", "watermark", "emptyWindows"];
@@ -42,6 +45,7 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     public async Task<StreamChange> DecideAsync(
         StreamDefinition old, ActiveStream? active, JsonElement document, CompiledStream changed, DateTimeOffset now, CancellationToken cancellationToken)
     {
+        if (ViewRules.Decide(old, active, document, changed) is { } ofViews) return ofViews;
         var change = await ChooseAsync(old, active, document, changed, now, cancellationToken);
         var tables = changed.Spec.Sources.Index().Where(source => source.Item.Rules.HasDeletes).Select(source => source.Index).ToList();
         if (change.From is not { } start || changed.Query is not { HasHistory: true, IsTotal: false } || tables.Count == 0
@@ -73,17 +77,28 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
                 "It starts at the 'from' position.",
                 changed.Spec.From is { Earliest: false, Time: null } start ? start with { Time = now } : changed.Spec.From);
         var hasSameEvents = Array.TrueForAll(s_events, field => Same(field, old.Spec, document));
-        if (hasSameEvents && Array.TrueForAll(s_results, field => Same(field, old.Spec, document)) && old.Model == changed.Model
-            && HasSameRules(old, active, document, changed))
+        if (ComputesSame(old, document, changed) && HasSameRules(old, active, document, changed))
             return new StreamChange("It continues from its current position.");
         if (KeepsHistory(active, document, changed))
             return new StreamChange($"It retains its buffered events.{(changed.Query.RemembersNoMoreThan(active!.Query) ? "" : Lacks)}");
+        if (changed.Query.HasKeyedState && active?.Query.HasKeyedState != false)
+        {
+            // Plain rows are replaced by the partition that wrote them.
+            return changed.GathersEvents == old.GathersEvents
+                ? new StreamChange("It reads the log again from its start, and replaces its rows.", old.From, IsReplay: true)
+                : throw new SpecException("/query", "The state of each key cannot move to other partitions. Create a new stream.");
+        }
+
         if (active is null || !active.Query.IsWindowed)
             return new StreamChange($"It continues with the next events.{(changed.Query.HasHistory ? Lacks : "")}", await BehindAsync(old, now, cancellationToken));
         if (hasSameEvents && KeepsColumns(old.Spec, document) && active.Compiled.Result.SequenceEqual(changed.Result) && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey))
             return new StreamChange("It keeps its open windows.");
         return new StreamChange("It restarts at the first event of its oldest open window.", await OldestOpenAsync(active, now, cancellationToken), IsReplay: true);
     }
+
+    /// <summary>Whether a spec makes the same rows of the same events as the stored one.</summary>
+    public static bool ComputesSame(StreamDefinition old, JsonElement document, CompiledStream changed) =>
+        s_events.Concat(s_results).All(field => Same(field, old.Spec, document)) && old.Model == changed.Model;
 
     /// <summary>Whether a spec computes the same as the stored one, so that it must be planned as that was.</summary>
     public static bool KeepsLayout(StreamDefinition old, ActiveStream? active, JsonElement document)

@@ -68,6 +68,10 @@ internal sealed class StreamGenerations(
         return next;
     }
 
+    /// <summary>Begins the generation that a partition has asked for.</summary>
+    public Task RestartAsync(ActiveStream stream, RestartException cause, CancellationToken ct) =>
+        cause is TableTruncatedException truncate ? TruncateAsync(stream, truncate, ct) : ReadSnapshotsAsync(stream, ct);
+
     /// <summary>
     /// Applies a TRUNCATE: its source starts again behind it, without rows. Its other partitions start at the same time of the hub's clock.
     /// </summary>
@@ -138,6 +142,26 @@ internal sealed class StreamGenerations(
         };
         var loss = await new ReplayGuard(changes, services.Log).CheckAsync(stream, next, retained: [], allowsLoss: true, cancellationToken);
         return loss is null ? next : null;
+    }
+
+    // All views begin again, and hubs continue with their stored rows.
+    private async Task ReadSnapshotsAsync(ActiveStream stream, CancellationToken ct)
+    {
+        var (old, now) = (stream.Definition, services.Time.GetUtcNow());
+        List<int> hubs = [.. old.Hubs.Index().Where(source => !ViewHub.Is(source.Item)).Select(source => source.Index)];
+        var behind = await changes.BehindAsync(old, now, ct);
+        var isDelivered = (await changes.LoadAsync(old, ct)).Values.All(state => state is { Outbox: [], Inherited: null }
+            && (state.Results is not [.., var last] || last.SpecVersion == old.SpecVersion));
+        var next = old with
+        {
+            Generation = old.Generation + 1,
+            UpdatedAt = now,
+            From = behind with { After = behind.After!.Where(read => hubs.Contains(HubPartition.Of(read.Key).Source)).ToDictionary() },
+            Origin = old.Origin ?? old.From,
+            IsReplay = true,
+            Delivered = isDelivered ? new DeliveredResult(old.Generation + 1, old.SpecVersion) : null,
+        };
+        await BeginAsync(stream, stream.ETag, next, hubs, ct);
     }
 
     private static ConflictException Conflict(StreamDefinition stream) =>

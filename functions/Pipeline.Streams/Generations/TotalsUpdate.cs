@@ -7,7 +7,8 @@ namespace Pipeline.Streams;
 /// <summary>Compares two versions of a stream of running totals or changing tables: which stored rows can the new one keep?</summary>
 internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, CompiledStream changed)
 {
-    private static readonly string[] s_meaning = ["format", "properties", "eventTime", "primaryKey", "pseudonyms", "deduplicate"];
+    private static readonly string[] s_meaning =
+        ["appendOnly", "format", "properties", "eventTime", "primaryKey", "pseudonyms", "deduplicate"];
 
     private readonly WindowedPlan _before = old.Query.State!;
     private readonly WindowedPlan _after = changed.Query.State!;
@@ -39,6 +40,8 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
     public static void CheckRewind(ActiveStream stream, StreamStart to)
     {
         const string Advice = "To start without the earlier rows, change 'from' in the spec.";
+        if (stream.Query.HasKeyedState && !to.Earliest)
+            throw new SpecException("/to", $"The state of a key depends on all its events. Rewind to 'earliest'. {Advice}");
         foreach (var source in Enumerable.Range(0, stream.Query.IsTotal ? stream.Spec.Sources.Count : 0).Except(Rewindable(stream)))
         {
             var spec = stream.Spec.Sources[source];

@@ -62,6 +62,12 @@ public sealed class HubService
         return true;
     }
 
+    /// <summary>Sends events to a hub that streams can read.</summary>
+    /// <exception cref="NotFoundException">There is no such hub.</exception>
+    internal Task SendAsync(string name, IReadOnlyList<OutgoingEvent> events, CancellationToken ct) =>
+        NamesOf(_slots, _local).Contains(name, StringComparer.OrdinalIgnoreCase)
+            ? _sender.SendAsync(name, events, ct) : throw new NotFoundException("hub", name, "/api/hubs");
+
     /// <summary>The names of the hubs that streams can read.</summary>
     internal static IReadOnlyList<string> NamesOf(HubSlots slots, IHubNamespace? local) => local is { IsInUse: true }
         ? [.. local.Names.Except([slots.ShuffleHub], StringComparer.OrdinalIgnoreCase).Order(StringComparer.OrdinalIgnoreCase)]

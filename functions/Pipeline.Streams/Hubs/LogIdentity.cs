@@ -10,6 +10,9 @@ internal sealed record RecordFingerprint(long Sequence, long Hash)
 {
     public static RecordFingerprint Of(in StreamEvent record) =>
         new(record.SequenceNumber, BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(record.Body.Span)) ^ record.Timestamp);
+
+    /// <summary>That of a log which has an id, as a table does.</summary>
+    public static RecordFingerprint Of(string id) => Of(new StreamEvent(System.Text.Encoding.UTF8.GetBytes(id), 0, 0, null));
 }
 
 /// <summary>Tells whether a log was deleted and created again since a partition read it, which makes its position meaningless.</summary>

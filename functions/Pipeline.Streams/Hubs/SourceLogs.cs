@@ -7,9 +7,12 @@ namespace Pipeline.Streams;
 /// <param name="local">The hubs in this process; null where there are none.</param>
 internal sealed class SourceLogs(IPartitionLog hubs, HubSlots slots, IKafkaLog? kafka, IHubNamespace? local) : IPartitionLog
 {
+    /// <summary>The changelogs of live views; null where there are none.</summary>
+    public ViewLogs? Views { get; init; }
+
     /// <summary>What reads a source continuously; null where a trigger delivers its events.</summary>
     public ILogFollower? FollowerOf(string hub) => KafkaTopic.Of(hub) is not null ? kafka
-        : local is { IsInUse: true } && !slots.Names.Contains(hub, StringComparer.OrdinalIgnoreCase) ? local
+        : local is { IsInUse: true } && !ViewHub.Is(hub) && !slots.Names.Contains(hub, StringComparer.OrdinalIgnoreCase) ? local
         : null;
 
     /// <inheritdoc/>
@@ -42,7 +45,9 @@ internal sealed class SourceLogs(IPartitionLog hubs, HubSlots slots, IKafkaLog? 
         string hub, int partition, long first, long last, bool withProperties, CancellationToken cancellationToken) =>
         Of(hub).ScanAsync(hub, partition, first, last, withProperties, cancellationToken);
 
-    private IPartitionLog Of(string hub) => KafkaTopic.Of(hub) is null
-        ? hubs
-        : kafka ?? throw new EventHubException("This app does not include the Kafka connector.");
+    private IPartitionLog Of(string hub)
+    {
+        if (Views is not null && ViewHub.Is(hub)) return Views;
+        return KafkaTopic.Of(hub) is null ? hubs : kafka ?? throw new EventHubException("This app does not include the Kafka connector.");
+    }
 }

@@ -58,7 +58,10 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
         IReadOnlyList<IStreamSink> all = LateSink is null ? Sinks : [.. Sinks, LateSink];
         var use = new DataUse(
             OwnerOf(name),
-            [.. Spec.Tables.Select(table => DataUse.Dataset(table.Value)).Concat(Spec.Sources.Select(source => DataUse.Hub(source.Hub))).Distinct(StringComparer.Ordinal), .. Spec.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>()],
+            [
+                .. Spec.Tables.Select(table => DataUse.Dataset(table.Value)).Union(Spec.Sources.Select(one => ViewHub.SubjectOf(one.Hub))),
+                .. Spec.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>(),
+            ],
             [.. all.Select(sink => sink.Dataset).OfType<string>().Select(DataUse.Dataset).Concat(all.SelectMany(sink => sink.Hubs).Select(DataUse.Hub)).Distinct(StringComparer.Ordinal)])
         {
             IsConfidential = IsConfidential,

@@ -55,6 +55,21 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
     /// <summary>Adds the output of the end of the input to the next commit, and returns whether that is needed.</summary>
     public abstract Task<bool> FinishAsync(CancellationToken cancellationToken);
 
+    /// <summary>The last commit of the partition, moved on to what it has taken since.</summary>
+    public PartitionState Position(DateTimeOffset now) => session.State with
+    {
+        LastSequence = intake.LastSequence,
+        LastEnqueued = intake.LastEnqueued,
+        MaxEventTime = intake.MaxEventTime,
+        TimeUnit = intake.TimeUnit,
+        KeySample = intake.KeySample,
+        Marks = intake.Mark is { } mark ? LogMark.Add(session.State.Marks, mark) : session.State.Marks,
+        Watermark = intake.Watermark,
+        Counters = intake.Counters,
+        CommitMarks = session.Stream.Compiled.IsShuffled ? CommitMark.Next(session.State) : null,
+        DeadLetters = DeadLetterShare.Next(session.State, intake.Counters, now),
+    };
+
     /// <summary>An output with the times of the events that it comes from.</summary>
     public OutboxEntry OfEvents(OutboxEntry entry) =>
         entry with { EventTime = intake.MaxEventTime ?? 0, Enqueued = intake.LastEnqueued ?? 0 };
@@ -69,7 +84,17 @@ internal sealed class LocalRows(PartitionSession session, EventIntake intake) : 
     public override bool MergesSteps => false;
 
     public override Task EmitAsync(CancellationToken cancellationToken) =>
-        Intake.Batch.Count > 0 ? Session.AddRowsAsync(Intake.Watermark, OfEvents, cancellationToken) : Task.CompletedTask;
+        Intake.Batch.Count > 0 || ViewHub.Is(Session.Spec.Hub)
+            ? Session.AddRowsAsync(Intake.Watermark, OfEvents, cancellationToken) : Task.CompletedTask;
+
+    public override async Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken)
+    {
+        if (silence < Session.Spec.Watermark.Idle || !Session.IdleClock.IsDue || Session.IdleClock.Advance([Session.State]) is not { } time)
+            return false;
+        Intake.AdvanceTo(time);
+        await Session.AddRowsAsync(time, OfEvents, cancellationToken);
+        return true;
+    }
 
     public override async Task<bool> FinishAsync(CancellationToken cancellationToken)
     {

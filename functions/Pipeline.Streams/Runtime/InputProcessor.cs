@@ -203,20 +203,10 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     private Task CommitIntakeAsync(bool idle, CancellationToken cancellationToken)
     {
         _intake.EmptyColumns.Update(_intake.Batch);
-        var position = session.State with
+        var position = Mode.Position(services.Time.GetUtcNow()) with
         {
-            LastSequence = _intake.LastSequence,
-            LastEnqueued = _intake.LastEnqueued,
             LastRecord = _lastRecord,
-            MaxEventTime = _intake.MaxEventTime,
-            TimeUnit = _intake.TimeUnit,
             EmptyColumns = _intake.EmptyColumns.Names,
-            KeySample = _intake.KeySample,
-            Marks = _intake.Mark is { } mark ? LogMark.Add(session.State.Marks, mark) : session.State.Marks,
-            Watermark = _intake.Watermark,
-            Counters = _intake.Counters,
-            CommitMarks = _stream.Compiled.IsShuffled ? CommitMark.Next(session.State) : null,
-            DeadLetters = DeadLetterShare.Next(session.State, _intake.Counters, services.Time.GetUtcNow()),
             LastArrival = idle ? session.State.LastArrival : _arrivedAt,
             Idle = idle,
         };

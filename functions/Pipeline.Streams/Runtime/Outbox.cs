@@ -26,7 +26,9 @@ internal sealed class Outbox(
     private readonly Dictionary<StateBlob, string> _files = [];
     private readonly IReadOnlyList<SinkReceiver> _receivers =
     [
-        .. stream.Compiled.Sinks.Select((sink, i) => new SinkReceiver(OutboxKind.Results, i, sink, $"sink {i}")),
+        // An alert does not wait for the commit of a table.
+        .. stream.Compiled.Sinks.Select((sink, i) => new SinkReceiver(OutboxKind.Results, i, sink, $"sink {i}"))
+            .OrderBy(receiver => receiver.Sink is not AlertSink),
         .. stream.Compiled.LateSink is { } late ? [new SinkReceiver(OutboxKind.Late, 0, late, "the side output of late events")] : Array.Empty<SinkReceiver>(),
     ];
 

@@ -11,7 +11,7 @@ namespace Pipeline.Streams;
 /// </summary>
 internal sealed partial class PartitionScheduler(
     StreamCatalog catalog, PartitionWorkers workers, IPartitionOwnership ownership, WorkerServices services,
-    Func<ActiveStream, TableTruncatedException, CancellationToken, Task> truncate,
+    Func<ActiveStream, RestartException, CancellationToken, Task> restart,
     Func<ActiveStream, CancellationToken, Task> repartition, Func<ActiveStream, CancellationToken, Task> replay) : IAsyncDisposable
 {
     // A tick that loads a state may go on to replay the hub's log. One stream must not take all of these slots.
@@ -198,8 +198,8 @@ internal sealed partial class PartitionScheduler(
             var isCurrent = running.GetValueOrDefault(worker.Place.Stream)?.ETag == worker.Stream.ETag;
             if (!isCurrent || worker.IsRetired || (isOwner && !listing.MayRetain(worker.Place)))
                 Release(worker);
-            else if (worker.Behind is TableTruncatedException reached)
-                _ = Run(Activity.Tick, worker.Place, token => truncate(worker.Stream, reached, token));
+            else if (worker.Behind is RestartException reached)
+                _ = Run(Activity.Tick, worker.Place, token => restart(worker.Stream, reached, token));
             else if (worker.Behind is StateLayoutException && _replayed.TryAdd(worker.Stream, worker.Place))
                 _ = Run(Activity.Repartition, worker.Place, token => ReplayAsync(worker.Stream, token));
             else if (worker.IsTickDue)
@@ -310,7 +310,7 @@ internal sealed partial class PartitionScheduler(
             {
                 await work(_stopping.Token);
             }
-            catch (Exception e) when (e is PartitionInterruptedException or TableTruncatedException || _stopping.IsCancellationRequested)
+            catch (Exception e) when (e is PartitionInterruptedException or RestartException || _stopping.IsCancellationRequested)
             {
                 // The partition's next owner continues from its last commit.
             }

@@ -37,6 +37,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         (Source, Partition) = place.Stage == StreamStage.Input ? HubPartition.Of(place.Partition) : (0, place.Partition);
         Spec = stream.Spec.Sources[Source];
         Totals = new TotalsPace(services.Time);
+        IdleClock = new IdleClock(this, services.Time);
         Times = place.Stage == StreamStage.Input && Spec.TimeExpression is not null ? new EventTimes(Spec) : null;
         _outbox = new Outbox(stream, place, services, folder, state, StreamReplay.Of(stream.Definition, replayedSince));
         _totals = new TotalsOutput(this, services.States, services.Time);
@@ -74,6 +75,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     public EventTimes? Times { get; }
 
     public PartitionScorer Scorer { get; }
+
+    public IdleClock IdleClock { get; }
 
     /// <summary>For temporary files.</summary>
     public TaskFolder Folder { get; }

@@ -213,7 +213,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         }
         catch (Exception e)
         {
-            var level = e is PartitionInterruptedException or TableTruncatedException || IsRetired ? LogLevel.Debug : LogLevel.Warning;
+            var level = e is PartitionInterruptedException or RestartException || IsRetired ? LogLevel.Debug : LogLevel.Warning;
             services.Logger.Log(level, e, "{Place} of stream '{Stream}' could not catch up; retrying", place.Origin(0).Place, place.Stream);
         }
 
@@ -281,7 +281,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             // Before the state is dropped: the scheduler would take it for an idle partition while the alarm is written.
             (Behind, _failedAt) = (e, services.Time.GetTimestamp());
             Drop();
-            if (e is not (StreamFencedException or TableTruncatedException) && !cancellationToken.IsCancellationRequested)
+            if (e is not (StreamFencedException or RestartException) && !cancellationToken.IsCancellationRequested)
                 await BestEffortAsync(() => PartitionAlarms.RaiseAsync(place, e, services, cancellationToken));
             // The alarm is stored with the stream's data; logs are elsewhere.
             if (e is SqlExecutionException && DataFlow.Current is { IsConfidential: true })
@@ -316,9 +316,12 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             throw new StateLayoutException(ReleasedPartitions.Mismatch);
         }
 
-        IPartitionProcessor processor = place.Stage == StreamStage.Input
-            ? new InputProcessor(session, services, this)
-            : new ShuffleProcessor(session, services);
+        IPartitionProcessor processor = place.Stage switch
+        {
+            StreamStage.Input when ViewHub.Is(session.Spec.Hub) => new ViewProcessor(session, services, this),
+            StreamStage.Input => new InputProcessor(session, services, this),
+            _ => new ShuffleProcessor(session, services),
+        };
         return new Loaded(session, processor, session.State.Commit);
     }
 
@@ -369,7 +372,9 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
 
     private sealed record Loaded(PartitionSession Session, IPartitionProcessor Processor, long FirstCommit)
     {
-        public bool IsUnused => Session is { State.Keys: 0, IsSending: false } && Session.State.Commit == FirstCommit;
+        // Nothing but its ticks tells a partition that a view has changed.
+        public bool IsUnused => Processor is not ViewProcessor
+            && Session is { State.Keys: 0, IsSending: false } && Session.State.Commit == FirstCommit;
     }
 }
 
@@ -394,7 +399,7 @@ internal sealed record WorkerServices(
     DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log,
     IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger, PseudonymKeys Keys, StateCompactor Compactor,
     BacklogSlots Backlogs, BatchInterval Batches, StreamOptions Options, DatasetSinkServices Datasets, MemoryBudget Memory,
-    SenderTasks Senders);
+    SenderTasks Senders, Changelog Changelog);
 
 /// <summary>Parameters of the runtime that are not settings.</summary>
 internal sealed record StreamOptions

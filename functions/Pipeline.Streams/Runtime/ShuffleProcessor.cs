@@ -18,6 +18,9 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
 
     private readonly Dictionary<int, SourceState> _sources = new(session.State.Sources);
     private readonly List<EventReceiver> _receivers = session.Stream.Compiled.GathersEvents ? [.. session.Stream.Spec.Sources.Select((_, i) => new EventReceiver(session.Stream, i))] : [];
+    private readonly List<int> _views =
+        [.. session.Stream.Definition.Hubs.Index().Where(hub => ViewHub.Is(hub.Item)).Select(hub => HubPartition.Number(hub.Index, 0))];
+
     private readonly List<PoisonEvent> _poison = [];
     private readonly HeldMessages _held = new(services.Time);
     private readonly long _firstCommit = session.State.Commit;
@@ -60,6 +63,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         await session.FollowReferencesAsync(cancellationToken);
         if (session.Totals.IsOwing && TotalsTime() is { } now && await session.CloseWindowsAsync(now, now, Settled(now), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
+        if (HasHeardAll && _sources.Values.All(s => s.Idle) && session.IdleClock.IsDue) await FollowClockAsync(cancellationToken);
+
         // Where all senders are idle, windows come early, as if event time went on with the clock.
         if (!HasHeardAll || _sources.Values.Any(s => !s.Idle) || Latest() is not { } latest || !session.Stream.Query.IsWindowed)
             return;
@@ -93,6 +98,27 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         else if (TotalsTime() is { } latest && (session.Stream.Query.IsTotal ? 0 : session.Task.CompletionOfAll()) is { } last
             && await session.CloseWindowsAsync(last, latest, Settled(latest), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
+    }
+
+    // A sender that was idle may be down, or have events on their way.
+    private async Task FollowClockAsync(CancellationToken ct)
+    {
+        var inputs = new List<PartitionState>();
+        foreach (var (number, sender) in _sources)
+        {
+            var (source, partition) = HubPartition.Of(number);
+            var range = await services.Log.RangeAsync(session.Stream.Definition.Hubs[source], partition, ct);
+            var (input, _) = await services.States.LoadAsync(session.Stream.Place(StreamStage.Input, number), ct);
+            var hasReadAll = range.Last <= Math.Max(input.LastSequence, range.First - 1)
+                || (input.LastSequence < 0 && range.LastEnqueued < session.Stream.Definition.From.Time);
+            if (!hasReadAll || input.Commit != sender.Commit) return;
+            inputs.Add(input);
+        }
+
+        if (session.IdleClock.Advance(inputs) is not { } watermark) return;
+        var arrival = session.State.LastArrival;
+        await session.AddRowsAsync(watermark, e => e with { EventTime = watermark, Enqueued = Micros.Of(arrival) }, ct);
+        await CommitSourcesAsync(session.State.LastSequence, arrival, ct);
     }
 
     // Partitions can be added to a source, and windows must wait for them too.
@@ -278,10 +304,16 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
 
     private bool HasWaitedEnough => services.Time.GetUtcNow() - _wokeAt >= session.Stream.Spec.Watermark.Idle;
 
-    // After a handover, the first output waits until every sender has caught up: sinks must not lose rows that are about to return.
-    private long? TotalsTime() => session.Stream.Definition.CatchUpTo is null ? Latest() ?? TimeWithoutEvents
-        : session.State.Results.Count > 0 || (HasHeardAll && _sources.Values.All(s => s.Idle || s.Watermark is not null)) ? Latest() ?? 0
-        : null;
+    private long? TotalsTime()
+    {
+        // The first message from a view is its snapshot. Without that, an outer join would emit rows that have a match.
+        if (_views.Exists(view => !_sources.ContainsKey(view))) return null;
+        if (session.Stream.Definition.CatchUpTo is null) return Latest() ?? TimeWithoutEvents;
+
+        // After a handover, the first output waits until every sender has caught up: sinks must not lose rows that are about to return.
+        var hasCaughtUp = HasHeardAll && _sources.Values.All(s => s.Idle || s.Watermark is not null);
+        return session.State.Results.Count > 0 || hasCaughtUp ? Latest() ?? 0 : null;
+    }
 
     // A total without GROUP BY has a row once all senders have said that they have no events.
     private long? TimeWithoutEvents =>

@@ -8,7 +8,7 @@ namespace Pipeline.Streams;
 
 /// <summary>Checks specs against all that they name, and makes of them what runs.</summary>
 internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, DatasetCatalog datasets, IRowScorers models, SourceSetup setup,
-    IDataPolicy policy)
+    IDataPolicy policy, IEnumerable<ProcessFunction> functions)
 {
     private readonly List<IStreamSinkKind> _kinds = [.. kinds];
 
@@ -69,6 +69,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         if (query is not null && ChangingSources.Imply(spec, query) is { } following)
             (spec, query) = (following, await QueryAsync(following, faults, cancellationToken));
         if (query is not null) ChangingSources.Check(spec, query, faults);
+        if (query is not null) ViewRules.Check(spec, query, faults);
         var scorer = query is not null && spec.Score is { } score ? await ScorerAsync(score, pin, query, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column of a sink from one of the model's.
         var result = spec.Score is null ? query?.Result : scorer is null ? null : [.. query!.Result, .. scorer.Columns];
@@ -78,6 +79,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
             var context = new StreamSinkContext(name, spec.Hub, index, query?.IsWindowed ?? true, result)
             {
                 IsTotal = query?.IsTotal ?? false,
+                HasKey = query?.Plan.ResultKey is not null,
             };
             if (ReadSink(sinkReader, context) is { } sink)
                 sinks.Add(sink);
@@ -184,18 +186,26 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
                 faults.Add(new SpecFault($"{(index == 0 ? "" : $"/join/{spec.Joins[index - 1].Name.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal)}")}/eventTime", e.Message));
             }
         }
+        var function = functions.LastOrDefault(one => NameScope.Same(one.Name, spec.Rules.Process?.Function ?? ""));
+        if (spec.Rules.Process is { } call && function is null)
+        {
+            faults.Add(new SpecFault("/process/function", $"The app has no process function '{call.Function}'."
+                + $"{NearestName.Hint(call.Function, functions.Select(one => one.Name))} Register it with AddProcessFunction."));
+        }
+
         // A query over columns that are not right would only bring faults that are none.
         if (faults.Count > 0)
             return null;
         try
         {
-            return await StreamQuery.CompileAsync(
+            var query = await StreamQuery.CompileAsync(
                 spec.Query,
                 [.. sources.Select((s, i) => new StreamSource(KafkaTopic.TableOf(s.Hub), EventDecoder.SchemaOf(s), s.EventTime)
                 {
                     Name = i == 0 ? StreamSource.Table : spec.Joins[i - 1].Name, Rules = s.Rules,
                 })],
                 tables, cancellationToken);
+            return function is null ? query : query.Calling(function);
         }
         catch (SqlException e)
         {

@@ -22,7 +22,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     {
         (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
         Workers = new PartitionWorkers(catalog, services, ownership);
-        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, TruncateAsync, RepartitionAsync, ReplayAsync);
+        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, RestartAsync, RepartitionAsync, ReplayAsync);
         Timer = new StreamTimer(Scheduler, services.Options, services.Time);
     }
 
@@ -90,9 +90,9 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         {
             await FinishAsync(stream, endsInput, cancellationToken);
         }
-        catch (TableTruncatedException reached)
+        catch (RestartException reached)
         {
-            await TruncateAsync(stream, reached, cancellationToken);
+            await RestartAsync(stream, reached, cancellationToken);
             return await FlushAsync(name, endsInput, cancellationToken);
         }
         catch (Exception e) when (e is StreamFencedException or PartitionInterruptedException)
@@ -154,8 +154,8 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         await Parallel.ForEachAsync(Workers.All, options, async (worker, _) => await Workers.RemoveAsync(worker));
     }
 
-    private Task TruncateAsync(ActiveStream stream, TableTruncatedException reached, CancellationToken cancellationToken) =>
-        ReplaceGenerationAsync(stream, () => _generations.TruncateAsync(stream, reached, cancellationToken), cancellationToken);
+    private Task RestartAsync(ActiveStream stream, RestartException reached, CancellationToken cancellationToken) =>
+        ReplaceGenerationAsync(stream, () => _generations.RestartAsync(stream, reached, cancellationToken), cancellationToken);
 
     private Task RepartitionAsync(ActiveStream stream, CancellationToken cancellationToken) =>
         ReplaceGenerationAsync(stream, () => _generations.RepartitionAsync(stream, cancellationToken), cancellationToken);
@@ -215,7 +215,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
                 stream, stream.Place(StreamStage.Input, partition), isAlone,
                 (InputProcessor processor, bool _) => processor.DeliverAsync(events, cancellationToken), cancellationToken);
         }
-        catch (TableTruncatedException)
+        catch (RestartException)
         {
             return null; // The scheduler applies it, and the next generation reads the rest from the log.
         }

@@ -12,4 +12,7 @@ public sealed record StreamSinkContext(string Stream, string Hub, int Index, boo
 {
     /// <summary>Whether the query emits running totals.</summary>
     internal bool IsTotal { get; init; }
+
+    /// <summary>Whether the query itself says which columns identify a row.</summary>
+    internal bool HasKey { get; init; }
 }

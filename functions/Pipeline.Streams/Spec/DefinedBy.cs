@@ -37,7 +37,7 @@ internal sealed record DefinedBy(string Name, IReadOnlyList<string> Sources)
     /// <summary>A stream's use of data, with its sources.</summary>
     public static DataUse AddTo(DataUse use, DefinedBy? definition) => definition is null ? use : use with
     {
-        Inputs = [.. use.Inputs, .. definition.Sources.Select(DataUse.Dataset)],
+        Inputs = [.. use.Inputs.Union(definition.Sources.Select(DataUse.Dataset))],
         MainOutput = DataUse.Dataset(definition.Name),
     };
 

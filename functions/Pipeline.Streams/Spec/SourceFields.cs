@@ -24,6 +24,9 @@ internal sealed class SourceFields(SpecTable table)
 
     private readonly SpecField<string?> _topic = table.Text("topic", "The Kafka topic to read.", maxLength: 249);
 
+    private readonly SpecField<string?> _view = table.Text(
+        "view", "The live view whose changelog is read in place of a hub. Set in the spec that a SQL statement lowers to.", maxLength: 256);
+
     private readonly SpecField<SpecReader?> _registry = table.Section(
         "registry", s_registry, "The schema registry of Avro, Protobuf or JSON Schema events.", shorthand: "connection");
 
@@ -33,6 +36,12 @@ internal sealed class SourceFields(SpecTable table)
     /// <returns>The hub or <see cref="KafkaTopic.Hub"/>, empty where it is faulty; and the registry, if there is one.</returns>
     public (string Hub, RegistrySpec? Registry) Read(SpecReader reader, IReadOnlyCollection<string>? hubs)
     {
+        if (reader.Read(_view) is { } view)
+        {
+            if (!Storage.ObjectName.IsSegment(view) || !reader.Has("columns")) reader.Fault("view", "Needs a view's name, and 'columns'.");
+            return (ViewHub.NameOf(view), null);
+        }
+
         var (hub, topic) = (reader.Read(_hub), KafkaTopic.Read(reader, _kafka, _topic));
         var isKafka = reader.Has("kafka") || reader.Has("topic");
         if (!isKafka && !reader.Has("hub"))

@@ -15,7 +15,7 @@ internal static class StreamSpecReader
     private const int MaxColumns = 300;
 
     // The names under which the engine offers what is not in the events.
-    private static readonly string[] Reserved = ["enqueued_time", "sequence_number", "window_start", "window_end"];
+    public static readonly string[] Reserved = ["enqueued_time", "sequence_number", "window_start", "window_end"];
 
     // Computed, as the fields below read it while they are made, perhaps before this class.
     private static string[] Types =>

@@ -62,7 +62,8 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
                 .Concat(query.Plan is not MaintainedPlan ? [] : query.Result.Select((column, i) => (column.Name, ResultTable.FileName(i))));
             keys.AddRange(stored.Where(c => c.Item1.Equals(key.Column, StringComparison.OrdinalIgnoreCase))
                 .Select(c => key with { Column = c.Item2 }));
-            keys.AddRange(Enumerable.Range(0, query.History?.Tables.Count ?? 0).Select(table => key with { Column = EventHistory.FileName(table, key.Column) }));
+            var tables = (query.History?.Tables.Count ?? 0) + (query.HasKeyedState ? 1 : 0);
+            keys.AddRange(Enumerable.Range(0, tables).Select(table => key with { Column = EventHistory.FileName(table, key.Column) }));
         }
 
         return new DataSubject(keys);

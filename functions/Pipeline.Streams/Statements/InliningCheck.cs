@@ -12,22 +12,28 @@ internal sealed class InliningCheck(StreamService streams)
     private static readonly string[][] s_sharedOptions =
         [["from"], ["watermark"], ["late", "allowed"], ["state", "ttl"], ["state", "whenFull"]];
 
-    /// <summary>Checks the views that a view or a sink inlines.</summary>
+    /// <summary>Why a view or a sink cannot inline its views; null if it can.</summary>
     /// <param name="name">The view or the sink.</param>
     /// <param name="parts">All parts, by name.</param>
     /// <param name="known">The views that its stream has inlined already, so that it has their earlier events.</param>
     /// <param name="ct">Cancels the work.</param>
-    /// <exception cref="SpecException">It would get other rows.</exception>
-    public async Task EnsureAsync(
+    public async Task<string?> FindObstacleAsync(
         string name, IReadOnlyDictionary<string, ViewDefinition> parts, IReadOnlyList<string> known, CancellationToken ct)
     {
+        parts = ViewSources.For(name, parts);
         var own = parts[name].Stream!.ReadOptions();
         foreach (var view in InlinedQuery.Of(name, parts).Views.Where(view => parts[view].Stream!.Kind == StreamPartKind.View))
         {
             if (await FindObstacleAsync(view, parts[view], own, isKnown: known.Contains(view), ct) is { } obstacle)
-                throw new SpecException("", $"A stream cannot follow the live view '{view}': {obstacle}");
+                return $"A stream cannot follow the live view '{view}': {obstacle}";
         }
+
+        return null;
     }
+
+    /// <summary>Whether a stream that inlines a view has rows that the view still holds back, and events that it has dropped.</summary>
+    public static bool LosesWatermark(StreamQuery upper, StreamQuery lower) =>
+        upper is { IsTotal: true, HasHistory: false } && lower is { HasHistory: true } or { IsWindowed: true, IsTotal: false };
 
     private static JsonNode? Option(JsonObject options, string[] path) =>
         path.Aggregate((JsonNode?)options, (node, field) => (node as JsonObject)?[field]) ?? (path is ["from"] ? "earliest" : null);
@@ -36,7 +42,7 @@ internal sealed class InliningCheck(StreamService streams)
     {
         const string Remedy = "Read its sources instead, or send its rows to a hub with a sink.";
         var (options, stream) = (view.Stream!.ReadOptions(), StreamingViews.StreamOf(name));
-        if (Array.Find(["score", "emptyWindows"], options.ContainsKey) is { } adding)
+        if (Array.Find(["score", "process", "emptyWindows"], options.ContainsKey) is { } adding)
             return $"its rows depend on its option {WithOptions.NameOf([adding])}. {Remedy}";
         if (JobNode.TextOf(options["from"]) == "now") return $"it began at the time of its creation. {Remedy}";
         if (Array.Find(s_sharedOptions, path => !JsonNode.DeepEquals(Option(options, path), Option(own, path))) is { } differing)

@@ -8,7 +8,7 @@ internal static class PartOptions
 {
     /// <summary>The options of a view, or of a sink with a query, that concern its whole stream.</summary>
     public static readonly string[] OfStream =
-        ["from", "watermark", "late", "state", "score", "emptyWindows", "keepStaleRows", "allowDataLoss"];
+        ["from", "watermark", "late", "state", "score", "process", "emptyWindows", "keepStaleRows", "allowDataLoss"];
 
     private static readonly string[] s_ofView = [.. OfStream, "partitionBy", "timeColumn", "compression", "key"];
 
@@ -27,6 +27,7 @@ internal static class PartOptions
         if (part.Kind == StreamPartKind.View) EnsureAmong(s_ofView, options, part);
         foreach (var field in (string[])["pseudonyms", "partitionKey", "primaryKey"]) MakeList(options, field);
         if (options["deduplicate"] is JsonObject deduplicate) MakeList(deduplicate, "by");
+        foreach (var section in new[] { options["process"], options["alert"] }.OfType<JsonObject>()) MakeList(section, "key");
         if (!options.ContainsKey("hub") && !options.ContainsKey("topic")) MakeList(options, "key");
         return part with { Options = options.ToJsonString() };
     }

@@ -64,7 +64,7 @@ internal sealed class SourceColumns(string query, bool hasUnnamed, bool expandsS
         var kept = new JsonObject();
         foreach (var (name, column) in all)
         {
-            var (isNeeded, before) = (needsAll || IsNamed(name) || IsInOptions(source, name), had?[name]);
+            var (isNeeded, before) = (needsAll || IsNamed(query, name) || IsInOptions(source, name), had?[name]);
             if (!isNeeded && before is null) continue;
             var stays = before is not null && (AreSame(before, column!) || (!isNeeded && !takesAll && JobNode.TextOf(before) == AnyType));
             kept[name] = (stays ? before! : column!).DeepClone();
@@ -76,6 +76,6 @@ internal sealed class SourceColumns(string query, bool hasUnnamed, bool expandsS
     }
 
     // A name in backticks may be several tokens.
-    private bool IsNamed(string column) =>
+    public static bool IsNamed(string query, string column) =>
         SqlTokens.Mentions(query, column) || query.Contains($"`{column}`", StringComparison.OrdinalIgnoreCase);
 }

@@ -47,7 +47,9 @@ internal sealed class SpecLowering(IReadOnlyDictionary<string, ViewDefinition> p
 
     /// <summary>The same with all columns of its sources. That of a plain view has no sinks.</summary>
     /// <exception cref="SpecException">Its sources cannot be read by one stream.</exception>
-    public JsonObject Lower(string name)
+    public JsonObject Lower(string name) => new SpecLowering(ViewSources.For(name, parts)).LowerOverSources(name);
+
+    private JsonObject LowerOverSources(string name)
     {
         var inlined = InlinedQuery.Of(name, parts);
         var owner = parts[name] with { Query = inlined.Query, Tables = inlined.Tables };
@@ -70,7 +72,8 @@ internal sealed class SpecLowering(IReadOnlyDictionary<string, ViewDefinition> p
         if (owner.Stream.Kind == StreamPartKind.View) options.Insert(0, "dataset", name);
         var sinks = ReadersOf(name).Where(reader => parts[reader].Stream!.Kind == StreamPartKind.ViewSink).Select(OptionsOf);
         spec["sinks"] = new JsonArray([options, .. sinks]);
-        spec[DefinedBy.Field] = new DefinedBy(name, [.. sources.Select(source => source.Value).Union(inlined.Views)]).ToJson();
+        var read = sources.Select(source => source.Value).Where(source => !ViewHub.Is(source)).Union(inlined.Views);
+        spec[DefinedBy.Field] = new DefinedBy(name, [.. read]).ToJson();
         return spec;
     }
 
@@ -109,7 +112,8 @@ internal sealed class SpecLowering(IReadOnlyDictionary<string, ViewDefinition> p
         var options = OptionsOf(source);
         if (options.ContainsKey("deduplicate"))
             throw new SpecException("", $"Only the first source of a query can be deduplicated. Name '{source}' first.");
-        if (!JsonNode.DeepEquals(Take(options, "watermark"), first["watermark"]) && !ofView.ContainsKey("watermark"))
+        var needsWatermark = !ofView.ContainsKey("watermark") && !first.ContainsKey("view") && !options.ContainsKey("view");
+        if (!JsonNode.DeepEquals(Take(options, "watermark"), first["watermark"]) && needsWatermark)
         {
             throw new SpecException("", $"'{source}' has another watermark than the query's first source, but a stream has one. "
                 + "Set it in the view's options, as in WITH (watermark.delay = '5s').");

@@ -11,8 +11,8 @@ namespace Pipeline.Streams;
 /// the stored definitions lower to. So it may run twice, and beside another.
 /// </summary>
 internal sealed class StreamStatements(
-    PartStore store, SourcePlanner sources, DefinitionStore definitions, StreamService streams, StreamRuntime runtime, TimeProvider time)
-    : IStreamStatements
+    PartStore store, SourcePlanner sources, DefinitionStore definitions, StreamService streams, StreamRuntime runtime, TimeProvider time,
+    ViewInputPlanner views) : IStreamStatements
 {
     private const int MaxAttempts = 50;
 
@@ -72,9 +72,10 @@ internal sealed class StreamStatements(
     public async Task<IReadOnlyList<string>> FlushAsync(string? view, CancellationToken ct)
     {
         AccessContext.Leave();
-        var owners = (await store.ListAsync(ct)).Where(part => part.Value.Stream!.HasOwnStream() && (view ?? part.Key) == part.Key);
+        var all = await store.ListAsync(ct);
+        var owners = all.Keys.Where(name => all[name].Stream!.HasOwnStream() && (view ?? name) == name).Order(StringComparer.Ordinal);
         var behind = new List<string>();
-        foreach (var owner in owners.Select(part => part.Key).Order(StringComparer.Ordinal))
+        foreach (var owner in InputsFirst(owners, all))
         {
             var stream = StreamingViews.StreamOf(owner);
             try
@@ -100,6 +101,22 @@ internal sealed class StreamStatements(
         if (DefinedBy.Of(stored.Spec)?.Name is not { } name || StreamingViews.StreamOf(name) != stream) return;
         if ((await store.FindAsync(name, ct))?.Stream!.Noun() is { } noun)
             throw new ConflictException($"The stream '{stream}' belongs to the {noun} '{name}'. Replace or drop that with SQL.");
+    }
+
+    // Each after the views whose changelogs it reads.
+    private static List<string> InputsFirst(IEnumerable<string> names, Dictionary<string, ViewDefinition> all)
+    {
+        var (ordered, seen) = (new List<string>(), new HashSet<string>());
+        foreach (var name in names) Visit(name);
+        return ordered;
+
+        void Visit(string name)
+        {
+            Nesting.EnsureStack();
+            if (!seen.Add(name)) return;
+            foreach (var input in all.GetValueOrDefault(name)?.Stream!.ViewInputs ?? []) Visit(input.View);
+            ordered.Add(name);
+        }
     }
 
     private static string Lookup(string table) => $"The join with the table '{table}' is a lookup: an event meets the rows that it has "
@@ -145,6 +162,12 @@ internal sealed class StreamStatements(
         }
 
         all[name] = definition with { Stream = part };
+        if (part.HasOwnStream())
+        {
+            part = part with { ViewInputs = await views.PlanAsync(name, all, report.Notices, ct) };
+            all[name] = definition with { Stream = part };
+        }
+
         var lowering = new SpecLowering(all);
         if (part.Kind == StreamPartKind.PlainView) part = part with { Columns = await sources.DescribeAsync(lowering.Lower(name), ct) };
         foreach (var owner in lowering.OwnersOfStreams(name))
@@ -175,7 +198,7 @@ internal sealed class StreamStatements(
         if (stored is { } other && DefinedBy.Of(other)?.Name != owner)
             throw new SpecException("", $"A spec has defined a stream '{stream}'. Choose another name, or delete that stream first.");
         var known = stored is { } running ? DefinedBy.Of(running)!.Sources : [];
-        await new InliningCheck(streams).EnsureAsync(owner, all, known, ct);
+        if (await new InliningCheck(streams).FindObstacleAsync(owner, all, known, ct) is { } reason) throw new SpecException("", reason);
         var spec = await new SpecLowering(all).LowerAsync(owner, stored, isDefined: owner == name, ct);
         if (owner == name)
             report.Notices.AddRange(spec["tables"]?.AsObject().Select(table => Lookup((string)table.Value!)).Distinct() ?? []);
@@ -186,7 +209,8 @@ internal sealed class StreamStatements(
         if (!isNew && !IsSame(stored, spec))
         {
             if (changed.Kind != StreamPartKind.ViewSink) report.Notices.Add($"Stream {stream} is updated. {view.Change}");
-            if (!await streams.EmitsTotalsAsync(stream, ct))
+            var replacesRows = changed.Kind != StreamPartKind.ViewSink && all[owner].Stream!.ViewInputs is not null;
+            if (!replacesRows && !await streams.EmitsTotalsAsync(stream, ct))
             {
                 report.Notices.Add($"This applies to the rows that '{owner}' emits from now on. "
                     + $"For earlier ones, run 'pipeline stream rewind {stream} --to earliest'.");

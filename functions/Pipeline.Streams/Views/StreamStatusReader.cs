@@ -29,8 +29,9 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
             alarms.Add(split);
         if (DeadLetterShare.Alarm(stream, stored.Where(one => one.Key.Stage == StreamStage.Input), now) is { } unreadable)
             alarms.Add(unreadable);
-        var active = (await catalog.StreamsAsync(ct)).FirstOrDefault(one => one.Name == stream.Name);
-        if (active is not null && DefectOf(active) is { } defect)
+        var all = await catalog.StreamsAsync(ct);
+        var active = all.FirstOrDefault(one => one.Name == stream.Name);
+        if (active is not null && DefectOf(active, all) is { } defect)
             alarms.Add(new StreamAlarm(StreamAlarm.OutdatedPlan, defect, stream.UpdatedAt));
         if (catalog.FaultOf(stream.Name) is { } fault)
             alarms.Add(new StreamAlarm(StreamAlarm.CannotRun, fault, now));
@@ -90,8 +91,15 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         return CommitMark.EventsAfter(sender, taken);
     }
 
-    private static string? DefectOf(ActiveStream stream)
+    private static string? DefectOf(ActiveStream stream, IReadOnlyList<ActiveStream> all)
     {
+        var inlined = (stream.Spec.DefinedBy?.Sources ?? []).Where(name => !stream.Definition.Hubs.Contains(ViewHub.NameOf(name)));
+        if (all.Any(lower => inlined.Contains(lower.Spec.DefinedBy?.Name) && InliningCheck.LosesWatermark(stream.Query, lower.Query)))
+        {
+            return "This stream computes a live view again without its watermark, so it has open windows and late events that the view "
+                + "lacks. Run its definition again with CREATE OR REPLACE or, if it also reads a source, drop it and create it again.";
+        }
+
         if (stream.SplitsSinkKeys)
         {
             return "Version 1.1 partitioned this stream so that a sink with a key can lose rows. "

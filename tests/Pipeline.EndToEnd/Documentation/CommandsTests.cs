@@ -48,7 +48,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
 
     // These need nothing of the other documents, and take as long as those: another newcomer reads them at the same time.
     private static readonly string[] s_apart =
-        ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/"];
+        ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "samples/traffic/"];
 
     // These run native programs, which a server rejects by default, or show all that an app has. Each gets a new clone without a server.
     private static readonly string[] s_alone =

@@ -61,7 +61,7 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
         // Skips the Functions host's extensions, which only a deployment needs.
         await RunAsync("dotnet", app, "build", "-p:_FunctionsBuildEnabled=false");
 
-        Assert.Matches(@"Failed:\s+0, Passed:\s+3,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
+        Assert.Matches(@"Failed:\s+0, Passed:\s+4,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
         var job = await RunAsync("dotnet", app, "run", "--no-build", "--project", "src/Heat.Local", "--", "run", "jobs/rod.json", "--output", "csv");
         ShownOutput.FirstOf("functions/docs/guides/simulation-programs.md").AssertMatches(job.Out);
         string[] local = ["run", "--no-build", "--project", "src/Heat.Local", "--"];

@@ -88,12 +88,21 @@ internal static class StreamText
 
     /// <summary>Alerts for a person.</summary>
     public static TextTable Table(StreamAlerts alerts) => TextTable.Of(
-        [new("time"), new("alert"), new("condition"), new("row")], alerts.Alerts, a => [Time(a.WindowEnd ?? a.EventTime), a.Name, a.When, Row(a.Row)]);
+        [new("time"), new("alert"), new("condition"), new("row")], alerts.Alerts,
+        a => [Time(a.WindowEnd > a.WindowStart ? a.WindowEnd.Value : a.EventTime), $"{a.Name} {a.Status}".TrimEnd(), a.When, Row(a.Row)]);
 
     /// <summary>Alerts as CSV, with a header; times are UTC.</summary>
-    public static void WriteCsv(TextWriter writer, StreamAlerts alerts) => CsvText.Write(
-        writer, ["name", "when", "windowStart", "windowEnd", "revision", "eventTime", "partition", "row"], alerts.Alerts,
-        a => [a.Name, a.When, Utc(a.WindowStart), Utc(a.WindowEnd), CsvText.Number(a.Revision), Utc(a.EventTime), a.Partition, a.Row.GetRawText()]);
+    public static void WriteCsv(TextWriter writer, StreamAlerts alerts)
+    {
+        string[] status = alerts.Alerts.Any(alert => alert.Status is not null) ? ["status"] : [];
+        CsvText.Write(
+            writer, ["name", "when", "windowStart", "windowEnd", "revision", "eventTime", "partition", "row", .. status], alerts.Alerts,
+            a =>
+            [
+                a.Name, a.When, Utc(a.WindowStart), Utc(a.WindowEnd), CsvText.Number(a.Revision), Utc(a.EventTime), a.Partition,
+                a.Row.GetRawText(), .. status.Select(_ => a.Status),
+            ]);
+    }
 
     /// <summary>Events that could not be read, for a person.</summary>
     public static TextTable Table(DeadLetters letters) => TextTable.Of(

@@ -40,7 +40,10 @@ internal sealed class BufferedOperator : RowOperator
         return AppendOutcome.Taken;
     }
 
-    public override StateFiles OpenFiles(EventDeduplicator? deduplicator) => new(Context, deduplicator, history: _history);
+    public override StateFiles OpenFiles(EventDeduplicator? deduplicator) =>
+        new(Context, deduplicator, history: _history, result: _history.Accumulators);
+
+    public override long CountKeys(long limit) => BufferedEvents + (_history.Accumulators?.CountKeys(limit - BufferedEvents) ?? 0);
 
     public override void Advance(long horizon, CancellationToken cancellationToken) => _history.Advance(horizon, cancellationToken);
 

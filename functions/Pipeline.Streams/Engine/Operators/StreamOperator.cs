@@ -36,6 +36,7 @@ internal abstract class StreamOperator(OperatorContext context) : IDisposable
     public static StreamOperator Create(OperatorContext context) => context.Query.Plan switch
     {
         RowPlan plan => new StatelessOperator(context, plan),
+        ProcessPlan plan => new ProcessOperator(context, plan),
         BufferedPlan plan => new BufferedOperator(context, plan),
         WindowPlan plan => new WindowOperator(context, plan),
         JoinedWindowPlan plan => JoinedWindowOperator.Open(context, plan),

@@ -18,10 +18,20 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
 
     public bool TakesChanges => true;
 
+    public string Name => name;
+
+    public AlertCondition Condition => condition;
+
+    /// <summary>Whether an output has the keys whose condition has ended, as its deleted rows, and those for which it has begun.</summary>
+    public bool FiresOnce { get; init; }
+
+    public IReadOnlyList<string>? Key { get; init; }
+
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {
         if (output.Rows == 0) return;
-        var pages = condition.MatchesAsync(_reader, output, CallsOfAPage * AlertsOfACall, cancellationToken);
+        var (filter, rows) = FiresOnce ? (new AlertCondition("true"), output with { Deleted = 0 }) : (condition, output);
+        var pages = filter.MatchesAsync(_reader, rows, CallsOfAPage * AlertsOfACall, cancellationToken);
         await foreach (var (page, matches) in pages.Index())
         {
             var found = ToAlerts(output, matches);
@@ -66,7 +76,13 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
     }
 
     // By what a replay does not change, so that an alert keeps its place in the order.
-    private static long At(StreamOutput output) => output.Windows is { Count: > 0 } windows ? windows.Max(w => w.End) : output.Enqueued;
+    private static long At(StreamOutput output) => output.Windows switch
+    {
+        // Running totals have no end. The commit orders their outputs of one event time.
+        [{ Start: 0, End: 0 }] => Math.Max(0, output.EventTime) + output.Origin.Commit,
+        { Count: > 0 } windows => windows.Max(w => w.End),
+        _ => output.Enqueued,
+    };
 
     private List<StreamAlert> ToAlerts(StreamOutput output, List<(long Number, string Row)> matches)
     {
@@ -83,8 +99,13 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
             }
 
             using var document = JsonDocument.Parse(RowJson.Document(writer => json.Write(writer, row)));
+            var status = number < output.Deleted ? "resolved" : "firing";
             found.Add(new StreamAlert(
-                name, condition.Text, Micros.ToTime(window?.Start), Micros.ToTime(window?.End), window?.Revision ?? 0, Micros.ToTime(output.EventTime), output.Origin.Place, document.RootElement.Clone()));
+                name, condition.Text, Micros.ToTime(window?.Start), Micros.ToTime(window?.End), window?.Revision ?? 0,
+                Micros.ToTime(output.EventTime), output.Origin.Place, document.RootElement.Clone())
+            {
+                Status = FiresOnce ? status : null,
+            });
         }
 
         return found;

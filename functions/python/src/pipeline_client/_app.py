@@ -2,12 +2,13 @@
 
 import glob
 import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, Unpack, overload
 
 import pyarrow as pa
 
+from ._changes import Changes, subscribe
 from ._discovery import find_local_app
 from ._entra import Credential, Tokens
 from ._errors import warn
@@ -88,6 +89,10 @@ class App:
         if loses_index(rows):
             warn([INDEX_WARNING])
         return upload(self._jobs, to_arrow(rows), into, mode)
+
+    def subscribe(self, view: str, cursor: str | None = None) -> Iterator[Changes]:
+        """Yields the rows of a live view and then its changes, without end. The `cursor` of a page resumes after that page."""
+        return subscribe(self._jobs.connection, view, cursor or "")
 
     def map_groups(
         self,

@@ -30,7 +30,7 @@ internal sealed partial class RouteProbes(AccessHistory history, string archive)
         "GET datasets", "GET datasets/{name}/history", "GET datasets/{name}/policy", "GET datasets/{name}/pseudonyms",
         "GET datasets/{name}/retention", "GET datasets/{name}/parts/{sha256}", "PUT datasets/{name}/parts/{sha256}/{offset}",
         "PUT datasets/{name}/files/{path}", "POST datasets/{name}/complete", "DELETE datasets/{name}/uploads/{upload}",
-        "POST datasets/{name}/restore", "GET privileges", "POST models/{name}/{version}/promote",
+        "POST datasets/{name}/restore", "GET datasets/{name}/changes", "GET privileges", "POST models/{name}/{version}/promote",
         "POST jobs", "POST jobs/plan", "POST backfills", "POST jobs/{id}/restart", "POST jobs/{id}/workers", "DELETE jobs/{id}",
         "GET jobs/{id}/tasks", "GET jobs/{id}/epochs", "GET jobs/{id}/figures", "GET jobs/{id}/frames/{file}",
         "GET jobs/{id}/archives", "PUT jobs/{id}/stdin", "POST jobs/{id}/stdout",

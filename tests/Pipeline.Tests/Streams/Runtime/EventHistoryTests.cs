@@ -183,7 +183,7 @@ public sealed class EventHistoryTests
     [Theory]
     [InlineData("select a.id from trades a join trades b on a.price < b.price", "needs a lower and an upper time bound")]
     [InlineData("select a.id from trades a join trades b on b.time > a.time", "b.time BETWEEN a.time AND a.time + INTERVAL '5 minutes'")]
-    [InlineData("select sum(price) over (partition by symbol order by time) from trades", "needs a bounded look-back")]
+    [InlineData("select median(price) over (partition by symbol order by time) from trades", "needs a bounded look-back")]
     [InlineData("select lead(price) over (partition by symbol order by time) from trades", "lag, which returns the previous event")]
     [InlineData("select lag(price) over (partition by symbol order by id) from trades", "ORDER BY time")]
     public async Task Put_WhatWouldNeedAllEvents_SaysWhatToWrite(string query, string advice)

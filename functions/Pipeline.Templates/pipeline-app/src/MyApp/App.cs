@@ -5,6 +5,7 @@ using Pipeline;
 using Pipeline.Batch;
 using Pipeline.Simulation;
 using Pipeline.Sql;
+using Pipeline.Streams;
 
 namespace MyApp;
 
@@ -17,6 +18,7 @@ public static class App
         PipelineApp.Configure(builder, configuration);
         builder.Services.AddSingleton<ProgramDefinition, RodDefinition>();
         builder.Services.AddBatchFunction("fit", Fares.Fit);
+        builder.Services.AddProcessFunction("left_open", new LeftOpen());
         SqlFunctions.AddScalar("domain_of", TextFunctions.DomainOf);
         SqlFunctions.AddTable("words", TextFunctions.Words);
     }

@@ -17,6 +17,18 @@ const RANGES = [[10, "10 min"], [60, "1 h"], [1440, "24 h"]];
 const point = (at, { eventsPerSecond, lag, watermark }) =>
   ({ at, rate: eventsPerSecond, lag: lag ?? NaN, behind: watermark ? (at - Date.parse(watermark)) / 1000 : NaN });
 
+// The column that names a line: the first string, or else a grouping key.
+const labelOf = (columns, plan) => {
+  const keys = plan?.flatMap(line => line.match(/^groups by (.*)/)?.[1].split(", ") ?? []) ?? [];
+  const text = columns.findIndex(column => column.type === "VARCHAR");
+  return text >= 0 ? text : columns.findIndex(column => keys.includes(column.name));
+};
+
+const alertRow = ({ name, status, windowStart, windowEnd, eventTime, row }) => h("tr", {},
+  h("td", {}, h("span", { class: status === "resolved" ? "pill" : "pill warn" }, status ? `${name} ${status}` : name)),
+  h("td", { title: moment(eventTime) }, windowEnd && windowEnd !== windowStart ? moment(windowEnd) : ago(eventTime)),
+  h("td", { class: "wrap mono" }, JSON.stringify(row)));
+
 export default (root, context, { id }) => {
   const address = `api/streams/${path(id)}`;
   const known = { view: null, state: null, windows: null, alerts: null, letters: null, history: [], failure: null };
@@ -37,8 +49,9 @@ export default (root, context, { id }) => {
 
   const windowsCard = () => {
     const { columns, windows } = known.windows;
-    const choices = columns.map((column, i) => ({ column, i })).filter(({ column }) => numeric.test(column.type));
-    const label = columns.findIndex(column => column.type === "VARCHAR"), y = chosen.column ?? choices[0]?.i;
+    const label = labelOf(columns, known.view?.plan);
+    const choices = columns.map((column, i) => ({ column, i })).filter(({ column, i }) => numeric.test(column.type) && i !== label);
+    const y = chosen.column ?? choices[0]?.i;
     const isTimed = windows.length > 0 && windows[0].end;
     const series = new Map();
     if (y !== undefined) for (const [order, window] of [...windows].reverse().entries()) for (const row of window.rows) {
@@ -62,7 +75,7 @@ export default (root, context, { id }) => {
     state.partitions.map(one => h("tr", {}, h("td", {}, `${String(one.stage).toLowerCase()} ${one.partition}${one.hub ? ` (${one.hub})` : ""}`), h("td", { class: "num" }, measure(one.eventsPerSecond)), h("td", { class: "num" }, compact(one.lag)), h("td", { class: "num" }, compact(one.keys)), h("td", { class: "num" }, bytes(one.bytes)), h("td", {}, one.watermark ? ago(one.watermark) : "–"), h("td", { class: "num" }, compact(one.commit))))));
 
   const alertsCard = () => card("Alerts", known.alerts?.length ? `the latest ${count(known.alerts.length)}` : null, known.alerts?.length
-    ? table("Alerts", [{ text: "Alert" }, { text: "Window" }, { text: "Row" }], known.alerts.map(alert => h("tr", {}, h("td", {}, h("span", { class: "pill warn" }, alert.name)), h("td", { title: moment(alert.eventTime) }, alert.windowEnd ? moment(alert.windowEnd) : ago(alert.eventTime)), h("td", { class: "wrap mono" }, JSON.stringify(alert.row)))), "sticky tall")
+    ? table("Alerts", [{ text: "Alert" }, { text: "Window" }, { text: "Row" }], known.alerts.map(alertRow), "sticky tall")
     : h("p", { class: "body hint" }, known.alerts ? ["None. A sink such as ",
       h("code", {}, '{ "alert": { "name": "expensive", "when": "vwap > 100" } }'), " reports rows that meet a condition."] : "Loading"));
 

@@ -1,0 +1,73 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Pipeline.Streams;
+
+/// <summary>Calls a process function for one key, from a stored state to the next.</summary>
+internal interface IKeyRun
+{
+    /// <summary>The time of the call that runs, or ran last.</summary>
+    DateTime Time { get; }
+
+    DateTime? NextTimer { get; }
+
+    /// <summary>Takes an event as JSON. Earlier timers must have fired.</summary>
+    void Process(string json, DateTime time);
+
+    void FireTimersBefore(DateTime time);
+
+    /// <summary>The state and the timers as JSON; null if there are none.</summary>
+    string? Save();
+}
+
+/// <summary>How process functions read events and store states.</summary>
+internal static class ProcessJson
+{
+    public static JsonSerializerOptions Options { get; } = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals | JsonNumberHandling.AllowReadingFromString,
+        IncludeFields = true,
+    };
+}
+
+/// <inheritdoc cref="IKeyRun"/>
+internal sealed class KeyRun<TEvent, TState, TRow>(KeyedProcessFunction<TEvent, TState, TRow> function, string? saved, Action<TRow> emit)
+    : IKeyRun
+    where TState : class
+{
+    public ProcessContext<TState, TRow> Context { get; } = Restore(saved, emit);
+
+    public DateTime Time => Context.Time;
+
+    public DateTime? NextTimer => Context.Timers.Count > 0 ? Context.Timers.Min : null;
+
+    public void Process(string json, DateTime time) => Process(JsonSerializer.Deserialize<TEvent>(json, ProcessJson.Options)!, time);
+
+    public void Process(TEvent value, DateTime time)
+    {
+        Context.Time = time;
+        function.OnEvent(value, Context);
+    }
+
+    public void FireTimersBefore(DateTime time)
+    {
+        while (NextTimer is { } timer && timer < time)
+        {
+            Context.Timers.Remove(timer);
+            Context.Time = timer;
+            function.OnTimer(Context);
+        }
+    }
+
+    public string? Save() => Context is { State: null, Timers.Count: 0 } ? null
+        : JsonSerializer.Serialize(new Stored(Context.State, Context.Timers), ProcessJson.Options);
+
+    private static ProcessContext<TState, TRow> Restore(string? saved, Action<TRow> emit)
+    {
+        var stored = saved is null ? new Stored(null, []) : JsonSerializer.Deserialize<Stored>(saved, ProcessJson.Options)!;
+        return new ProcessContext<TState, TRow>(emit) { State = stored.State, Timers = stored.Timers };
+    }
+
+    private sealed record Stored(TState? State, SortedSet<DateTime> Timers);
+}

@@ -1,0 +1,102 @@
+using System.Text.Json;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Streams;
+
+/// <summary>
+/// Chooses how a stream reads live views: by their changelogs, unless it needs the watermark of their sources to bound its state. Then it
+/// inlines their queries.
+/// </summary>
+internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService streams)
+{
+    /// <summary>The <see cref="StreamPart.ViewInputs"/> of a view or a sink that a statement defines.</summary>
+    /// <exception cref="SpecException">No stream can follow the views.</exception>
+    public async Task<IReadOnlyList<ViewInput>?> PlanAsync(
+        string name, IReadOnlyDictionary<string, ViewDefinition> parts, List<string> notices, CancellationToken ct)
+    {
+        var lower = new Dictionary<string, ActiveStream?>();
+        foreach (var view in LiveViewsOf(name, parts)) lower[view] = await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct);
+        if (lower.Count == 0) return null;
+        var inputs = new List<ViewInput>();
+        foreach (var (view, stream) in lower)
+        {
+            var isAppendOnly = stream?.Compiled is { Query.IsWindowed: false, Sinks: [DatasetSink, ..] };
+            inputs.Add(new ViewInput(view, await ColumnsAsync(parts[name], view, parts, ct), isAppendOnly));
+        }
+
+        var running = await streams.FindActiveAsync(StreamingViews.StreamOf(name), ct);
+        var readsViews = running?.Definition.Hubs.Any(ViewHub.Is) == true;
+        var (query, error) = await TryCompileAsync(name, parts, inputs, ct);
+        if (running is not null && !readsViews)
+        {
+            // Only running totals can be replaced whole, and only from views without a loss.
+            return running.Query.IsTotal && query?.IsTotal == true && query.Sources.Count == inputs.Count ? inputs : null;
+        }
+
+        var growing = lower.Where(view => view.Value?.Query.IsTotal == false).Select(view => view.Key).ToList();
+        var mayGrow = query is null || (query.IsTotal && growing.Count > 0);
+        if (mayGrow && !readsViews && await TryInlineAsync(name, parts, ct) is { } inlined && NeedsLessState(inlined, query)) return null;
+        if (query is null)
+        {
+            // Over a changing table, the planner stores all rows for any query.
+            inputs = inputs.ConvertAll(input => input with { IsAppendOnly = false });
+            query = (await TryCompileAsync(name, parts, inputs, ct)).Query ?? throw error!;
+        }
+
+        var stored = inputs.Where(input => query.State?.Table is not null && !input.IsAppendOnly && growing.Contains(input.View));
+        notices.AddRange(stored.Select(input =>
+            $"The state grows with the view '{input.View}', whose rows are all stored. To bound it, give that view a retention."));
+        return inputs;
+    }
+
+    private static bool NeedsLessState(StreamQuery inlined, StreamQuery? overChangelogs) =>
+        overChangelogs is null || !inlined.IsTotal || (inlined.HasHistory && overChangelogs.State!.Table is not null);
+
+    private static List<string> LiveViewsOf(string name, IReadOnlyDictionary<string, ViewDefinition> parts)
+    {
+        Nesting.EnsureStack();
+        return parts[name].Tables.Values.Where(read => InlinedQuery.Follows(parts[name], parts.GetValueOrDefault(read)))
+            .SelectMany(read => parts[read].Stream!.Kind == StreamPartKind.View ? [read] : LiveViewsOf(read, parts)).Distinct().ToList();
+    }
+
+    // A plain view in between may come to need any column.
+    private static async Task<IReadOnlyList<ColumnSchema>> ColumnsAsync(
+        ViewDefinition reader, string view, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        var all = ParquetCarrier.WithStoredNames(parts[view].Stream!.Columns);
+        var needsAll = reader.Tables.Values.Any(read => parts.GetValueOrDefault(read)?.Stream!.Kind == StreamPartKind.PlainView)
+            || await UnnamedColumns.AreReadAsync(reader.Query, ct);
+        return [.. all.Where(column => needsAll || SourceColumns.IsNamed(reader.Query, column.Name)).DefaultIfEmpty(all[0])];
+    }
+
+    // Null if that would not give the views' rows.
+    private async Task<StreamQuery?> TryInlineAsync(string name, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        if (await new InliningCheck(streams).FindObstacleAsync(name, parts, known: [], ct) is not null) return null;
+        if ((await TryCompileAsync(name, parts, null, ct)).Query is not { } inlined) return null;
+        foreach (var view in InlinedQuery.Of(name, parts).Views.Select(StreamingViews.StreamOf))
+        {
+            if (await streams.FindActiveAsync(view, ct) is { } lower && InliningCheck.LosesWatermark(inlined, lower.Query)) return null;
+        }
+
+        return inlined;
+    }
+
+    private async Task<(StreamQuery? Query, SpecException? Error)> TryCompileAsync(
+        string name, IReadOnlyDictionary<string, ViewDefinition> parts, List<ViewInput>? inputs, CancellationToken ct)
+    {
+        var tried = parts.ToDictionary();
+        tried[name] = parts[name] with { Stream = parts[name].Stream! with { ViewInputs = inputs } };
+        try
+        {
+            var spec = JsonSerializer.SerializeToElement(new SpecLowering(tried).Lower(name));
+            await using var compiled = await compiler.CompileAsync(StreamingViews.StreamOf(name), spec, null, ct, checksOutputs: false);
+            return (compiled.Query, null);
+        }
+        catch (SpecException e)
+        {
+            return (null, e);
+        }
+    }
+}

@@ -1,0 +1,195 @@
+using System.Net;
+using Pipeline.Storage;
+using Pipeline.Streams;
+using Pipeline.Tests.InProcess;
+using Xunit.Abstractions;
+
+namespace Pipeline.Tests.Streams.Changelogs;
+
+/// <summary>After every FLUSH, a view equals its query over the stored tables below it, and a subscriber's copy equals its view.</summary>
+[Trait("Tier", "Full")]
+public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
+{
+    private const string Source = "create source ticks (k text, n int, t timestamp) with (hub = 'events', event_time = 't')";
+    private const string Held = "create materialized view held with (key = 'k') as select k, sum(n) as n from ticks group by k";
+
+    private static readonly (string Name, string Query)[] s_upper =
+    [
+        ("steps", "select k, window_start, n, lag(n) over (partition by k order by window_start) as before from bars"),
+        ("takings", "select k, sum(amount) as amount, max(amount) as most from paid group by k"),
+        ("worth", "select k, n * most as worth from held left join takings using (k)"),
+        ("large", "select k, amount from paid where amount > 4"),
+        ("volume", "select count(*) as bars, sum(n) as n from bars"),
+        ("leader", "select k, worth from worth order by worth desc, k limit 2"),
+        ("ranks", "select k, amount, count(*) over (partition by k) as n from large"),
+    ];
+
+    private readonly StreamCluster _app = new();
+
+    private enum Mishap
+    {
+        Kill,
+        Expire,
+        Replace,
+        Compact,
+        Erase,
+    }
+
+    private TestCluster Cluster => _app.Cluster;
+
+    public Task InitializeAsync() => _app.InitializeAsync();
+
+    public Task DisposeAsync() => _app.DisposeAsync();
+
+    [Fact]
+    public async Task Views_WithOpenWindowsLateEventsAndMishaps_EqualTheirQueries()
+    {
+        var (random, upper) = (new Random(TestTier.Seed(1)), s_upper[..TestTier.Count(3, s_upper.Length)]);
+        await _app.RunAsync(
+            Source, Held, Paid(1), "create materialized view bars with (late.allowed = '1m', partition_by = 'day') as "
+                + "select k, window_start, sum(n) as n from ticks group by k, tumble(t, '1 minute')");
+        Send(random, minute: 2);
+        foreach (var (name, query) in upper) await _app.RunAsync($"create materialized view {name} as {query}");
+        var subscriber = new Subscriber(Cluster, "held");
+
+        for (var step = 0; step < TestTier.Count(2, 15); step++)
+        {
+            var mishap = (Mishap)(step % Enum.GetValues<Mishap>().Length);
+            output.WriteLine($"{step}: {mishap}");
+            Send(random, minute: 3 + step);
+            await CauseAsync(mishap, random);
+            await _app.RunAsync("flush");
+
+            foreach (var (name, query) in upper)
+                Assert.Equal((name, await _app.RunAsync(query)), (name, await _app.RunAsync($"from {name}")));
+            Assert.Equal(await _app.RunAsync("from held"), await subscriber.CatchUpAsync());
+        }
+
+        Assert.NotEmpty(await _app.RunAsync("from steps"));
+        Assert.True(subscriber.Resets > 1);
+        Assert.True((await _app.StateAsync("worth")).Generation > 1);
+    }
+
+    [Fact]
+    public async Task Alert_ThatFiresOnce_BeginsAndEnds_BeforeTheTableCommits_AndOnlyGranteesSubscribe()
+    {
+        await _app.RunAsync(Source, Held, "create sink big from held with (alert.name = 'big', alert.when = 'n > 5', alert.once = true)");
+        foreach (var n in (int[])[6, 1, -4, 9])
+        {
+            _app.Hubs.Append("events", 0, $$"""{"k": "a", "n": {{n}}, "t": "2026-01-05T08:00:00Z"}""");
+            Cluster.Storage.TakeRequests();
+            await _app.RunAsync("flush");
+        }
+
+        var written = Cluster.Storage.TakeRequests().Where(request => request.IsChange).Select(request => request.Path.Split('/')[0]);
+        Assert.Equal([AlertStore.Container, "datasets"], written.Intersect(["datasets", AlertStore.Container]));
+        var alerts = await Cluster.AnyHost().Get<AlertStore>().LatestAsync("held", 10, default);
+        Assert.Equal(["firing 12", "resolved 3", "firing 6"], alerts.Select(alert => $"{alert.Status} {alert.Row.GetProperty("n")}"));
+
+        var analyst = await Cluster.AddUserAsync("analyst", "analyst");
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(""));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("1.5.2.0.0"));
+        await _app.RunAsync("revoke all on held from public");
+        Cluster.ExpireCaches();
+        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(""));
+
+        async Task<HttpStatusCode> StatusAsync(string cursor) =>
+            (await Cluster.AnyHost().SendAsync(HttpMethod.Get, $"datasets/held/changes?cursor={cursor}", key: analyst)).Status;
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Values_OfAnyType_ReachTheUpperViewUnchanged_AndItCanBeReplaced()
+    {
+        _app.Hubs.Append("events", 0, """{"k": "a, \"b\"", "n": 3, "t": "2026-01-05T08:00:00.000001Z"}""");
+        await _app.RunAsync(Source, """
+            create materialized view typed as select k, n::int as "Small n", 0.1::double * n as d, 'nan'::double as nan, t as window_end,
+                12345678901234567890.123456789 as exact, t::date as day, t::timestamptz as zoned, [k, null, 'NULL'] as list,
+                {k: k, t: t} as record, encode(k) || '\x00'::blob as bytes, null::text as nothing, n > 1 as flag, (n / 7)::float as f
+            from ticks
+            """, "create materialized view copy as from typed");
+
+        Assert.Equal(await _app.RunAsync("from typed"), await _app.RunAsync("from copy"));
+        Assert.Equal("1:7", await _app.RunAsync(
+            "create or replace materialized view copy as select *, 7 as more from typed", "select count(*), max(more) from copy"));
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Join_OfTwoViewsOf500Rows_KeepsItsStateAtTenTimesTheEvents()
+    {
+        await _app.RunAsync(
+            Source, Held, "create materialized view high as select k, max(n) as price from ticks group by k",
+            "create materialized view worth as select k, n * price as worth from held join high using (k)");
+        for (var round = 1; round <= 10; round++)
+        {
+            for (var i = 0; i < 2_000; i++)
+                _app.Hubs.Append("events", i % 2, $$"""{"k": "{{i % 500}}", "n": {{round}}, "t": 1767600000}""");
+            await _app.RunAsync("flush");
+            // Replaced rows count until the state is next merged.
+            Assert.InRange((await _app.StateAsync("worth")).Keys, 1_000, 3_000);
+        }
+
+        Assert.Equal("500:2200:2200", await _app.RunAsync("select count(*), min(worth), max(worth) from worth"));
+    }
+
+    [Theory]
+    [Trait("Tier", "Long")]
+    [InlineData("select k, n from held")]
+    [InlineData("select k, max(held.n) + count(*) as n from ticks join held using (k) group by k")]
+    [InlineData("select k, sum(amount) as n from paid group by k")]
+    public async Task Erasure_BelowAKeyedView_ReachesItAndItsState_AndRepeatsNoAlert(string query)
+    {
+        Send(new Random(1), minute: 1);
+        await _app.RunAsync(
+            Source, Held, Paid(1), $"create materialized view upper with (key = 'k') as {query}",
+            "create sink seen from upper with (alert.name = 'seen', alert.when = 'true')", "flush");
+        var (others, alerts) = (await _app.RunAsync("from upper where k <> 'key1'"), await CountAlertsAsync());
+        Assert.NotEqual(others, await _app.RunAsync("from upper"));
+
+        await CauseAsync(Mishap.Erase, new Random(1));
+
+        Assert.Equal(others, await _app.RunAsync("flush", "from upper"));
+        Assert.Equal(alerts - 1, await CountAlertsAsync());
+        var subject = new DataSubject([new SubjectKey("k", "key1")]);
+        Assert.Equal(0, await Cluster.AnyHost().Get<StateSubjects>().FindAsync("upper", subject, null, default));
+
+        async Task<int> CountAlertsAsync() => (await Cluster.AnyHost().Get<AlertStore>().LatestAsync("upper", 100, default)).Count;
+    }
+
+    private static string Paid(int rate) => $"create or replace materialized view paid as select k, n * {rate} as amount from ticks";
+
+    private void Send(Random random, int minute)
+    {
+        for (var i = 0; i < 12; i++)
+        {
+            var time = 1_767_600_000 + (60 * minute) - random.Next(i % 3 == 0 ? 200 : 30);
+            _app.Hubs.Append("events", i % 2, $$"""{"k": "key{{random.Next(5)}}", "n": {{random.Next(10)}}, "t": {{time}}}""");
+        }
+    }
+
+    private async Task CauseAsync(Mishap mishap, Random random)
+    {
+        var session = new ClusterSession(Cluster);
+        switch (mishap)
+        {
+            case Mishap.Kill:
+                await _app.KillInFlushAsync(random.Next(2) == 0 ? "stream-state/takings/" : "datasets/takings/_delta_log/");
+                break;
+            case Mishap.Expire:
+                await _app.RunAsync("refresh materialized view held");
+                await Cluster.PassDaysAsync(1);
+                break;
+            case Mishap.Replace:
+                await _app.RunAsync(Paid(random.Next(2, 9)));
+                if (random.Next(2) == 0) await session.SendAsync(HttpMethod.Post, "streams/paid/rewind", """{ "to": "earliest" }""");
+                break;
+            case Mishap.Compact:
+                await _app.RunAsync("refresh materialized view paid", "refresh materialized view bars", "optimize paid", "optimize bars");
+                break;
+            default:
+                Assert.IsType<Reply.Done>(await session.SendAsync(HttpMethod.Post, "subjects/forget", """{ "match": ["k=key1"] }"""));
+                break;
+        }
+    }
+}
