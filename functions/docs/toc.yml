@@ -60,6 +60,10 @@
       href: guides/stream-joins.md
     - name: Get alerts from a stream
       href: guides/alerts.md
+    - name: Subscribe to a view, and post events
+      href: guides/subscribe.md
+    - name: Keep state and set timers in C#
+      href: guides/process-functions.md
     - name: Follow a changing table
       href: guides/change-data-capture.md
     - name: Read and write Kafka topics
@@ -192,6 +196,8 @@
       href: sql/flush.md
     - name: Streaming queries
       href: sql/streaming-queries.md
+    - name: Points, polygons and distances
+      href: sql/geometry.md
 - name: Operate
   items:
   - name: Your own machines
