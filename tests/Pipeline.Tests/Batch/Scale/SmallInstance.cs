@@ -156,6 +156,8 @@ internal sealed class SmallInstance : IDisposable
     private static long DiskUsage(FileInfo file)
     {
         const int Block = 512;
+        // Its writer may be about to lock a new file, and would fail while it is open here.
+        if (file.Length == 0) return 0;
         using var content = PortableFile.OpenRead(file.FullName);
         var (block, used) = (new byte[Block], 0L);
         for (int read; (read = content.ReadAtLeast(block, Block, throwOnEndOfStream: false)) > 0;)
