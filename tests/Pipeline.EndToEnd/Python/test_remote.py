@@ -5,6 +5,7 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
+from decimal import Decimal
 from email.message import Message
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
@@ -63,15 +64,35 @@ def test_large_body_declares_no_length_and_arrives_whole(recorder: Recorder, app
 
 
 def test_function_that_the_app_cannot_load_is_rejected_before_its_query(app: App, server: Server, table: str, tmp_path: Path) -> None:
-    def copy(rows: object) -> object:
+    def unloadable(rows: object) -> object:
         return rows
 
     python = tmp_path / "python"
     python.touch(0o755)
     python.write_text(f'#!/bin/sh\nexec "{sys.executable}" -S "$@"\n')
     with pytest.raises(PipelineError, match="No module named"):
-        app.map_batches("select 1 as n", copy, table, python=str(python))
-    assert "copy-input" not in [job["name"] for job in server.api.get("jobs")["jobs"]]
+        app.map_batches("select 1 as n", unloadable, table, python=str(python))
+    assert "unloadable-input" not in [job["name"] for job in server.api.get("jobs")["jobs"]]
 
     python.write_text(python.read_text().replace(" -S", ""))
-    assert app.map_batches("select 1 as n", copy, table, python=str(python)).rows == 1
+    assert app.map_batches("select 1 as n", unloadable, table, python=str(python)).rows == 1
+
+
+@pytest.mark.long
+def test_subscriber_resumes_at_its_cursor(app: App, server: Server, table: str) -> None:
+    def post(amount: str) -> None:
+        server.api.send("POST", f"hubs/{table}/events", {"amount": amount})
+        app.sql("flush")
+
+    server.api.send("PUT", f"hubs/{table}", {})
+    app.sql(f"create source {table}_in (amount decimal(20,2)) with (hub = '{table}')")
+    app.sql(f"create materialized view {table} as select sum(amount) as total from {table}_in")
+    post("123456789012345678.10")
+    first = next(app.subscribe(table))
+    post("0.01")
+
+    change = next(app.subscribe(table, first.cursor))
+
+    assert (first.reset, change.reset) == (True, False)
+    assert change.deleted == first.inserted == [{"total": Decimal("123456789012345678.10")}]
+    assert change.inserted == [{"total": Decimal("123456789012345678.11")}]
