@@ -13,6 +13,9 @@ internal sealed class WorkerPlanner(
     // The estimates are rough, and instances cost money, so fewer workers win unless they are this much slower than the best.
     private const double Tolerance = 1.2;
 
+    // The members of a cluster are running anyway.
+    private const double ClusterTolerance = 1.05;
+
     // At each epoch's end, tasks that must run together start twice.
     private const double EpochSeconds = 1;
 
@@ -26,12 +29,13 @@ internal sealed class WorkerPlanner(
     public static bool NeedsChannel(Network network) => network.IsLarge || network.Frozen.Weights > 0;
 
     /// <summary>The fewest workers that are nearly as fast as any number up to a maximum.</summary>
-    public static int Fastest(RoundCost cost, ExchangeCost exchange, int rounds, double overheadSeconds, int max)
+    public static int Fastest(
+        RoundCost cost, ExchangeCost exchange, int rounds, double overheadSeconds, int max, double tolerance = Tolerance)
     {
         var seconds = Enumerable.Range(1, max).Select(workers =>
             (rounds * (cost.ComputeSeconds(workers) + cost.ExchangeSeconds(workers, exchange))) + (workers > 1 ? overheadSeconds : 0))
             .ToList();
-        var enough = Tolerance * seconds.Min();
+        var enough = tolerance * seconds.Min();
         return seconds.FindIndex(estimate => estimate <= enough) + 1;
     }
 
@@ -74,8 +78,13 @@ internal sealed class WorkerPlanner(
         var cost = ComputeThreads.Run(job.Network, () => RoundCost.Measure(job));
         LargeArrays.MakeRoom(job.Network);
         var (transport, exchange) = await MeasureExchangeAsync(job.Run, ct);
-        var overhead = IsSingleProcess ? 0 : pool.StartSeconds + (job.Spec.Epochs * EpochSeconds);
-        return Chosen(Fastest(cost, exchange, job.Index.Rounds, overhead, max), string.Create(CultureInfo.InvariantCulture,
+        var (overhead, tolerance) = (IsSingleProcess, pool.Count) switch
+        {
+            (true, _) => (0, Tolerance),
+            (_, null) => (pool.StartSeconds + (job.Spec.Epochs * EpochSeconds), Tolerance),
+            _ => (job.Spec.Epochs * EpochSeconds, ClusterTolerance),
+        };
+        return Chosen(Fastest(cost, exchange, job.Index.Rounds, overhead, max, tolerance), string.Create(CultureInfo.InvariantCulture,
             $"each of {job.Index.Rounds:N0} rounds takes {1000 * cost.ComputeSeconds(1):N0} ms on one core, and an exchange about "
             + $"{1000 * cost.ExchangeSeconds(2, exchange):N0} ms through {TransportChoice.Describe(transport)}"));
 
