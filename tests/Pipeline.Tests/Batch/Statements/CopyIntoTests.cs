@@ -182,7 +182,8 @@ public sealed class CopyIntoTests(ITestOutputHelper output)
             var skips = draw % 2 == 0;
             if (pending.Keys.Any(_known.ContainsKey))
             {
-                Assert.Contains("have changed", await Lake.Bed.RejectionAsync(sql), StringComparison.Ordinal);
+                var (_, shape) = await Lake.Bed.PlanAsync(await StatementRuns.SpecAsync(sql), $"changed-{++_next}");
+                Assert.Contains("have changed", shape.Error?.Message, StringComparison.Ordinal);
                 sql += skips ? " on change skip" : " on change append";
             }
             _open.Add(new OpenRun(await Lake.Bed.BeginAsync(sql), pending, new(_known), skips));

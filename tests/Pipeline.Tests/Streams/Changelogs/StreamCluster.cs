@@ -31,6 +31,10 @@ public sealed class StreamCluster : IAsyncLifetime
         held.Release();
         Cluster.Clock.Advance(TimeSpan.FromMinutes(1));
         await flushing;
+
+        // The request may have died with the host, while its job goes on.
+        foreach (var job in await Cluster.Hub.Client.GetAllInstancesAsync().ToListAsync())
+            await Cluster.Hub.Client.WaitForInstanceCompletionAsync(job.InstanceId);
     }
 
     internal async Task<StreamStateView> StateAsync(string stream) =>
