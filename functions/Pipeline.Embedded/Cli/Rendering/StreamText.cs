@@ -89,7 +89,11 @@ internal static class StreamText
     /// <summary>Alerts for a person.</summary>
     public static TextTable Table(StreamAlerts alerts) => TextTable.Of(
         [new("time"), new("alert"), new("condition"), new("row")], alerts.Alerts,
-        a => [Time(a.WindowEnd > a.WindowStart ? a.WindowEnd.Value : a.EventTime), $"{a.Name} {a.Status}".TrimEnd(), a.When, Row(a.Row)]);
+        a => [Time(TimeOf(a)), $"{a.Name} {a.Status}".TrimEnd(), a.When, Row(a.Row)]);
+
+    // The window of running totals is empty, and says nothing of the time.
+    private static DateTimeOffset TimeOf(StreamAlert alert) =>
+        alert.WindowEnd is { } end && end != alert.WindowStart ? end : alert.EventTime;
 
     /// <summary>Alerts as CSV, with a header; times are UTC.</summary>
     public static void WriteCsv(TextWriter writer, StreamAlerts alerts)
