@@ -85,7 +85,7 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules)
         {
             if (!subject.IsOfJob && NeedsGrant(subject, path))
                 await Access.EnsureFileAsync(subject.Name, Privilege.Modify, ct);
-            await rules.EnsureWriteAsync(subject, isCommit: DeltaPath.IsInLogFolder(path), ct);
+            await rules.EnsureWriteAsync(subject, ct);
         }
 
         await AuditScope.FlushAsync();

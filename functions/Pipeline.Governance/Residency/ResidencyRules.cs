@@ -76,7 +76,7 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
     }
 
     /// <summary>Makes sure that data may be written here, and has it inherit the policies of what it is made of.</summary>
-    public async ValueTask EnsureWriteAsync(GovernedSubject subject, bool isCommit, CancellationToken cancellationToken)
+    public async ValueTask EnsureWriteAsync(GovernedSubject subject, CancellationToken cancellationToken)
     {
         var current = await CurrentUseAsync(subject, cancellationToken);
         if (subject.IsAside && current is not null)
@@ -94,9 +94,9 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
         DataFlow.BecomeConfidential();
         await RecordUseAsync(subject, use.By, "write", [.. use.Inputs, subject.Name], verdict, cancellationToken);
         Enforce(verdict);
-        // A cached policy may have gone with the last table of that name.
+        // A cached policy may have gone with the last table of that name, and no row may be written before the new one.
         if (verdict.Inherited is not { } inherited
-            || (await policies.FindAsync(subject.Name, fresh: isCommit, cancellationToken)).Policy is not null)
+            || (await policies.FindAsync(subject.Name, fresh: true, cancellationToken)).Policy is not null)
             return;
         try
         {

@@ -97,6 +97,21 @@ public sealed class ResidencyTests : IDisposable
         Assert.Single(await _app.DecisionsAsync(), d => d.What == "inherit" && d.Subjects.Contains("datasets/out"));
     }
 
+    [Fact]
+    public async Task Write_JustAfterADropDeletedTheCachedPolicy_InheritsItBeforeTheFirstFile()
+    {
+        await InputsAsync();
+        await _app.PolicyAsync("datasets/out", "westeurope");
+        Assert.Equal("westeurope", await _app.RegionsAsync("datasets/out"));
+        await _app.Inner.DeleteAsync("datasets", "out/_policy.json", default);
+
+        await _app.WriteAsJobAsync("1", "datasets/out");
+        _app.Time.Advance(PolicyStore.KeptFor);
+        await _app.WriteAsJobAsync("1", "datasets/out");
+
+        Assert.Equal("northeurope, westeurope", await _app.RegionsAsync("datasets/out"));
+    }
+
     [Theory]
     [InlineData("results/1", true)]
     [InlineData("results/1", false)]
