@@ -165,14 +165,13 @@ public sealed class DatasetWriter(
         IReadOnlyList<string> hidden, TaskFolder folder, CancellationToken ct)
     {
         var known = KnownColumns.None;
-        var (name, needsHash) = (target, false);
+        var name = target;
         if (TableFile.Is(target))
         {
             // A plain folder has no declared types, so a replacement need not open its files.
             var table = (await relations.FindAsync(dataset, ct)).Table;
             var hasTypes = options.UsesDatasetTypes || table is not null;
             options = options with { Text = LoadOptions.Of(table).Complete(options.Text) };
-            needsHash = LoadOptions.Of(table).Values.Count > 0 && hidden.Count == 0;
             var existing = hasTypes ? await _target.FindAsync(relations, dataset, options.Id, ct) : null;
             known = await DatasetTypes.ColumnsOfAsync(catalog, existing, replaces: !options.UsesDatasetTypes, hidden, ct);
         }
@@ -187,7 +186,7 @@ public sealed class DatasetWriter(
 
         var (parquet, facts) = await TableFile.ConvertAsync(received.Name, name, options.Text, folder, ct, known);
         if (facts.Hint is { } hint) options.OnHint?.Invoke(hint);
-        var hash = needsHash ? await ContentHash.OfFileAsync(received.Name, name, ct) : null;
+        var hash = hidden.Count == 0 ? await ContentHash.OfFileAsync(received.Name, name, ct) : null;
         return (parquet == received.Name ? null : parquet, new UploadFindings(hash, facts.Warnings));
     }
 

@@ -11,6 +11,9 @@ internal sealed record UploadCommit(IReadOnlyList<ColumnSchema> Columns, UploadS
 /// <summary>Adds uploaded Parquet files to a dataset in one commit, whether a client sent them or an import job converted them.</summary>
 internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
 {
+    // The table's health counts them all.
+    private const int MaxDuplicateWarnings = 3;
+
     /// <summary>Says of the latest version whether the commit is still to be made; null for always.</summary>
     public Func<DeltaSnapshot?, bool>? IsNeeded { get; init; }
 
@@ -25,6 +28,12 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
 
     /// <inheritdoc cref="LoadRules.Copies"/>
     public IReadOnlyDictionary<string, Delivery> Copies { get; init; } = new Dictionary<string, Delivery>();
+
+    /// <summary>The uploads that an import job has converted, by name.</summary>
+    public IReadOnlyDictionary<string, Delivery> Imports { get; init; } = new Dictionary<string, Delivery>();
+
+    /// <summary>Whether uploaded Parquet files are hashed. Those of jobs and of pseudonymised tables are not.</summary>
+    public bool HashesFiles { get; init; }
 
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
     /// <param name="dataset">The dataset.</param>
@@ -50,11 +59,15 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         var columns = WithOriginalTypes(await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct), files);
         var described = files.Select(file => TableCommitter.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
             .ToList();
+        var uploads = HashesFiles ? await UploadFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct) : Imports;
         DeltaSnapshot? before = null;
         var rowsRemoved = 0L;
         var after = await tables.CommitAsync(dataset, ChangeAsync, ct, replacesAll: replace);
         var warnings = before is null or { AwaitsColumns: true } || after is null ? [] : SchemaChanges(before, after);
+        if (after is not null) warnings.AddRange(DescribeDuplicates(after, uploads));
         return new UploadCommit(columns, new UploadSummary(files.Sum(file => file.Footer.Rows), rowsRemoved, warnings), after);
+
+        bool IsUpload(DatasetFile file) => !Copies.ContainsKey(Delivery.NameOf(file.Object.Path));
 
         async Task<TableChange?> ChangeAsync(DeltaSnapshot? table)
         {
@@ -131,7 +144,12 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             // The files of a job are no deliveries.
             TableChange WithRecords(TableChange write, bool takesSchema, IEnumerable<string>? replaced)
             {
-                var rules = new LoadRules(dataset, table, catalog.Time.GetUtcNow()) { Copies = Copies, TakesSchema = takesSchema };
+                var rules = new LoadRules(dataset, table, catalog.Time.GetUtcNow())
+                {
+                    Copies = Copies,
+                    Uploads = uploads,
+                    TakesSchema = takesSchema,
+                };
                 return write with { Transactions = [.. write.Transactions, .. rules.Admit(Sources is null ? admitted : [], replaced)] };
             }
         }
@@ -160,6 +178,10 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
 
         return rows;
     }
+
+    private static IEnumerable<string> DescribeDuplicates(DeltaSnapshot table, IReadOnlyDictionary<string, Delivery> uploads) =>
+        FileRecords.DefectsOf(table).Where(one => one.Defect.Kind == FileDefectKind.Duplicate && uploads.ContainsKey(one.File.Name))
+            .Take(MaxDuplicateWarnings).Select(one => $"'{one.File.ShownName()}': {one.Defect.Explain(table.Dataset, one.File)}");
 
     private static List<string> SchemaChanges(DeltaSnapshot before, DeltaSnapshot after)
     {

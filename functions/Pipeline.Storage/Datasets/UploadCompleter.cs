@@ -106,7 +106,8 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
                 files[i] = await PseudonymiseAsync(files[i], hidden, ct);
             files = [.. files.DistinctBy(file => file.Path)];
-            commit = await CommitLatestAsync(new(store, catalog, tables) { IfEmpty = ifEmpty }, dataset, files, replace, ct);
+            var committer = new UploadCommitter(store, catalog, tables) { IfEmpty = ifEmpty, HashesFiles = hidden.Count == 0 };
+            commit = await CommitLatestAsync(committer, dataset, files, replace, ct);
         }
         catch (StorageException e) when (IsRejection(e) || e is DatasetNotEmptyException)
         {

@@ -242,8 +242,14 @@ public sealed class TableCommitter(
     }
 
     // Makes a table of a plain folder, with the files that it has, or of one whose log says nothing of columns.
-    private async Task AdoptAsync(string dataset, DeltaSnapshot? before, CancellationToken ct) =>
-        await AdoptAsync(dataset, before, await catalog.FindAsync(dataset, ct), [], ct);
+    private async Task AdoptAsync(string dataset, DeltaSnapshot? before, CancellationToken ct)
+    {
+        var folder = await catalog.FindAsync(dataset, ct);
+        if (folder.Version is not null) return;
+        var files = await catalog.LoadAsync(folder.Files, ct);
+        var rules = new LoadRules(dataset, null, time.GetUtcNow()) { Uploads = await UploadFindings.ReadAllAsync(catalog, files, ct) };
+        await AdoptAsync(dataset, before, folder, rules.Adopt(files), ct);
+    }
 
     private async Task AdoptAsync(
         string dataset, DeltaSnapshot? before, DatasetSnapshot folder, List<DeltaTransaction> records, CancellationToken ct)

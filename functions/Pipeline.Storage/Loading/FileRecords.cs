@@ -102,6 +102,15 @@ internal static class FileRecords
             same.Key, same.Sum(part => part.Rows), DateTimeOffset.FromUnixTimeMilliseconds(same.Max(part => part.ModificationTime)));
     }
 
+    /// <summary>The files of a table's own folder that have no rows in it any more, and one of some values in their name.</summary>
+    public static async Task<List<string>> OrphansNamingAsync(
+        IObjectStore store, DeltaSnapshot table, IReadOnlyList<string> values, CancellationToken ct)
+    {
+        var named = Of(table).Values.Where(file => file is { Bytes: 0, IsUntracked: false } && !file.IsSkipped()).Select(NameOf)
+            .Where(name => values.Any(value => Uri.UnescapeDataString(name).Contains(value, StringComparison.OrdinalIgnoreCase))).ToList();
+        return named.Count == 0 ? named : [.. named.Except((await InFilesAsync(store, table, table.Files.Values, ct)).Select(NameOf))];
+    }
+
     private static string NameOf(FileRecord file) => file.Name;
 
     private static IEnumerable<DeltaTransaction> Stored(DeltaSnapshot? table) =>

@@ -31,6 +31,9 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     /// <summary>The files that were copied, by name. Nobody reads their warnings, so they are held to more than uploads.</summary>
     public IReadOnlyDictionary<string, Delivery> Copies { get; init; } = new Dictionary<string, Delivery>();
 
+    /// <summary>The files that were uploaded, by name. Of any other file, only its footer is known.</summary>
+    public IReadOnlyDictionary<string, Delivery> Uploads { get; init; } = new Dictionary<string, Delivery>();
+
     /// <summary>Whether the table takes its columns from the files. The first one then stands for it.</summary>
     public bool TakesSchema { get; init; }
 
@@ -48,6 +51,18 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     {
         var lacksValues = file.Rows > 0 && missing.Count > 0 && !HasOptionalColumns(file);
         return WithFindings(file, warnings, lacksValues ? new FileDefect(FileDefectKind.MissingColumns, FileNames.Some(missing)) : null);
+    }
+
+    /// <summary>The actions that record the files of a plain folder as it becomes a table.</summary>
+    public List<DeltaTransaction> Adopt(IEnumerable<DatasetFile> files)
+    {
+        var records =
+            from file in files.DistinctBy(file => Delivery.NameOf(file.Object.Path))
+            let found = FindingsOf(Delivery.NameOf(file.Object.Path), file)
+            where found.Hash is not null || found.Warnings.Count > 0
+            let record = new FileRecord(found.Name, file.Footer.Rows, file.Object.LastModified) { Hash = found.Hash }
+            select WithFindings(record, found.Warnings, null);
+        return FileRecords.ReplaceAll(null, FileRecords.After(null, [], [.. records]));
     }
 
     /// <summary>The actions that record some new data files.</summary>
@@ -83,10 +98,18 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     /// <exception cref="IncompatibleColumnsException">It is rejected.</exception>
     public FileRecord Describe(FileRecord record, DatasetFile file, DatasetFile first)
     {
-        var (_, hash, warnings) = Copies.GetValueOrDefault(record.Name) ?? UploadFindings.Read(file);
+        var (_, hash, warnings) = FindingsOf(record.Name, file);
         var described = WithFindings(record with { Hash = hash }, warnings, CheckColumns(record, file, first));
         return _options.MissingColumns == LoadPolicy.Reject && described.Find(FileDefectKind.TruncatedRow) is not null
             ? throw Rejected(record, "lacks values in its last row, so it may be truncated. Deliver the whole file.") : described;
+    }
+
+    private Delivery FindingsOf(string name, DatasetFile file)
+    {
+        var inFooter = UploadFindings.Read(file);
+        // In a plain folder, a converted upload looks like a copied blob.
+        if (table is null && inFooter.Hash is not null && RowOrigins.AsUploaded(name) != name) return inFooter;
+        return Copies.GetValueOrDefault(name) ?? Uploads.GetValueOrDefault(name) ?? inFooter;
     }
 
     private static FileRecord WithFindings(FileRecord record, IReadOnlyList<string> warnings, FileDefect? ofColumns)

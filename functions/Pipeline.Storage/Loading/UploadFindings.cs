@@ -19,6 +19,23 @@ internal sealed record UploadFindings(string? Hash, IReadOnlyList<string> Warnin
         return new Delivery(file.Object, metadata[HashKey].FirstOrDefault(ContentHash.IsValid), [.. warnings]);
     }
 
+    /// <summary>The same for several files, by name. Those that were uploaded as Parquet are hashed now, as copied blobs are.</summary>
+    public static async Task<Dictionary<string, Delivery>> ReadAllAsync(
+        DatasetCatalog catalog, IReadOnlyList<DatasetFile> files, CancellationToken ct)
+    {
+        var uploads = await Concurrent.SelectAsync([.. files.Select(Read).DistinctBy(upload => upload.Name)], WithHashAsync, ct);
+        return uploads.ToDictionary(upload => upload.Name);
+
+        async Task<Delivery> WithHashAsync(Delivery upload)
+        {
+            var isOfAProgram = DeltaPath.HasUuid($"/{upload.Name}") || DatasetFolders.IsTableFile(upload.Name)
+                || DatasetFolders.IsOfOldStream(upload.File.Path);
+            var isConverted = RowOrigins.AsUploaded(upload.Name) != upload.Name;
+            return isOfAProgram || isConverted ? upload
+                : upload with { Hash = await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, upload.File, ct) };
+        }
+    }
+
     public Task WriteAsync(string parquet, CancellationToken ct)
     {
         var found = Warnings.Select(FileDefect.Of).ToList();

@@ -194,7 +194,14 @@ public sealed class TableEraser
     {
         if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
         if (await SearchHistoryAsync(table, subject, ct) is not { } found) return [];
-        if (found is { Holders: [], Missing: [], IsInLog: false }) return [];
+        var records = await FileRecords.OrphansNamingAsync(_store, table, [.. subject.Keys.Select(key => key.Value)], ct);
+        if (found is { Holders: [], Missing: [], IsInLog: false } && records.Count == 0) return [];
+        if (records.Count > 0)
+        {
+            await _tables.CommitAsync(dataset, now => now is null ? null
+                : new TableChange("OPTIMIZE") { DataChange = false, Transactions = FileRecords.Remove(now, records) }, ct);
+        }
+
         await _listing.Log.Copies.EraseAsync(dataset, found.Holders, ct);
         if (!TableRules.IsMaintained(table))
             return [new SubjectRest($"the log of dataset '{dataset}', whose statistics may contain the value",

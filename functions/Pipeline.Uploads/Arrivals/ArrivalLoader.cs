@@ -29,7 +29,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         if (hidden.Count > 0) files = await PseudonymiseAsync(folder, files, hidden, ct);
         if (folder.Table is null or { AwaitsColumns: true }) files = await SortAsync(dataset, files, file => file.Path, ct);
         var rejected = new List<(ObjectInfo File, string Error)>();
-        await Bisection.CommitAsync(files, some => CommitAsync(folder, some, ct), async (file, error) =>
+        await Bisection.CommitAsync(files, some => CommitAsync(folder, some, hidden.Count > 0, ct), async (file, error) =>
         {
             if (hidden.Count > 0) await DeleteRejectedAsync(folder, file, ct);
             else rejected.Add((file, error.Message));
@@ -65,7 +65,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         }
     }
 
-    private async Task CommitAsync(ArrivalFolder folder, ObjectInfo[] files, CancellationToken ct)
+    private async Task CommitAsync(ArrivalFolder folder, ObjectInfo[] files, bool isPseudonymised, CancellationToken ct)
     {
         var copied = await Concurrent.SelectAsync([.. files.Where(file => !DatasetUploads.IsRenamed(file.Path))], DescribeAsync, ct);
         var copies = copied.DistinctBy(copy => copy.Name).ToDictionary(copy => copy.Name);
@@ -75,7 +75,12 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         var known =
             await new KnownContent(catalog, tables, folder.Dataset).SettleAsync([.. copied.IntersectBy(unknown, one => one.File)], ct);
         unknown = [.. unknown.Except(known.Select(one => one.File))];
-        var committer = new UploadCommitter(Store, catalog, tables) { Overwrite = folder.Overwrite, Copies = copies };
+        var committer = new UploadCommitter(Store, catalog, tables)
+        {
+            Overwrite = folder.Overwrite,
+            Copies = copies,
+            HashesFiles = !isPseudonymised,
+        };
         if (unknown.Count > 0) await UploadCompleter.CommitLatestAsync(committer, folder.Dataset, unknown, replace: false, ct);
 
         // The files of a Spark job have unique names, may be equal, and can be millions.

@@ -163,7 +163,6 @@ public sealed class ImportActivities(
         {
             var (parquet, facts) = await TableFile.ConvertAsync(local, file.Path, file.Options, folder, ct, known);
             parquet = await HideAsync(parquet);
-            if (!plan.IsOfCopies) await new UploadFindings(null, facts.Warnings).WriteAsync(parquet, ct);
             var written = await WriteAsync(parquet, part.Target(file.Path), ct);
             await SaveFindingsAsync(facts.Warnings);
             return new ImportReport(written, file.Length, 0, file.Length)
@@ -186,7 +185,6 @@ public sealed class ImportActivities(
 
         async Task SaveFindingsAsync(IReadOnlyList<string> found)
         {
-            if (!plan.IsOfCopies) return;
             var hash = hidden.Count == 0 ? await ContentHash.OfFileAsync(local, file.Path, ct) : null;
             await WorkflowFiles.WriteAsync(store, part.FindingsPath(), new PartFindings(hash, found), ct);
         }

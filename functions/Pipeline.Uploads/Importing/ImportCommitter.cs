@@ -34,7 +34,7 @@ internal sealed class ImportCommitter(
         if (plan.IsOfCopies)
             rejected = await new CopiedBatch(plan, catalog, tables, receipts).CommitAsync(FirstPartOf, CommitCopiesAsync, ct);
         else
-            await CommitAsync([.. plan.Files], [], ct);
+            await CommitAsync([.. plan.Files], await Concurrent.SelectAsync(plan.Files, file => DescribeAsync(file, ct), ct), ct);
 
         var outcome = Summarize([.. rejected.Select(one => Path.GetFileName(one.File.Path))]);
         try
@@ -78,7 +78,7 @@ internal sealed class ImportCommitter(
         return _deliveries[file.Path] = new Delivery(blob, hash, [.. parts.SelectMany(part => part.Warnings)]);
     }
 
-    private async Task CommitAsync(ImportFile[] sources, IEnumerable<Delivery> copies, CancellationToken ct)
+    private async Task CommitAsync(ImportFile[] sources, IEnumerable<Delivery> deliveries, CancellationToken ct)
     {
         var targets = sources.SelectMany(PartsOf, (file, part) => part.Target(file.Path)).ToList();
         // A part without rows leaves no file.
@@ -86,7 +86,10 @@ internal sealed class ImportCommitter(
         var files = found.OfType<ObjectInfo>().ToList();
         var empty = sources.Select(file => DatasetFolders.DataName(file.Path))
             .Except(files.Select(file => DatasetUploads.ShownName(file.Path)));
-        _commits.Add(await new UploadCommitter(Store, catalog, tables) { Copies = copies.ToDictionary(copy => copy.Name) }.CommitAsync(
+        var byName = deliveries.ToDictionary(file => file.Name);
+        var committer = plan.IsOfCopies ? new UploadCommitter(Store, catalog, tables) { Copies = byName }
+            : new UploadCommitter(Store, catalog, tables) { Imports = byName };
+        _commits.Add(await committer.CommitAsync(
             plan.Dataset, files, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]));
         _sources.AddRange(sources);
         _added.AddRange(files);

@@ -53,7 +53,7 @@ public sealed record ImportPart(string JobId, string Run, int File, int Part)
     internal string FindingsPath() => FormattableString.Invariant($"{JobFiles.Work(JobId, Run)}findings-{File}-{Part + 1}.json");
 }
 
-/// <summary>What reading a part of a copied blob has shown.</summary>
+/// <summary>What reading a part of a file has shown.</summary>
 /// <param name="Hash">Its <see cref="ContentHash"/>; null for a pseudonymised table.</param>
 /// <param name="Warnings">What was guessed, skipped or changed.</param>
 internal sealed record PartFindings(string? Hash, IReadOnlyList<string> Warnings);

@@ -65,9 +65,12 @@ internal sealed class ClusterHost(TestCluster cluster, HostRoles roles) : IAsync
     public T Get<T>() where T : notnull => Services.GetRequiredService<T>();
 
     /// <summary>Sends a request to a route below <c>api</c>, by default as an operator. A killed host gives 502.</summary>
-    public async Task<HostResponse> SendAsync(HttpMethod method, string route, string? body = null, string? key = null)
+    public Task<HostResponse> SendAsync(HttpMethod method, string route, string? body = null, string? key = null) =>
+        SendContentAsync(method, route, body is null ? null : new StringContent(body), key);
+
+    public async Task<HostResponse> SendContentAsync(HttpMethod method, string route, HttpContent? content, string? key = null)
     {
-        using var request = new HttpRequestMessage(method, $"api/{route}") { Content = body is null ? null : new StringContent(body) };
+        using var request = new HttpRequestMessage(method, $"api/{route}") { Content = content };
         request.Headers.Add("x-functions-key", key ?? cluster.OperatorKey);
         try
         {

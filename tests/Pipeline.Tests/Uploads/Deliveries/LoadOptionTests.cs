@@ -50,7 +50,7 @@ public sealed class LoadOptionTests(SharedCluster shared) : IClassFixture<Shared
     public async Task Upload_ThatIsCutOrADuplicate_ShowsInTheHealthUntilItIsCorrected(string table, string content, string words)
     {
         var folder = Folder(table);
-        await _session.RunAsync($"create table {table} (shop int, amount int) with (decimal = 'point')");
+        await _session.RunAsync($"create table {table} (shop int, amount int)");
         await UploadAsync("a.csv", "shop,amount\n1,10\n");
 
         await UploadAsync("b.csv", content);
