@@ -26,6 +26,8 @@ internal static class StreamEngineServices
                 Views = new ViewLogs(provider.GetRequiredService<Changelog>()),
             })
             .AddSingleton<Changelog>()
+            .AddSingleton<ViewWatermarks>()
+            .AddSingleton<StepPlanner>()
             .AddSingleton<ViewSubscriptions>()
             .AddSingleton<ViewInputPlanner>()
             .AddSingleton<SourceSetup>()

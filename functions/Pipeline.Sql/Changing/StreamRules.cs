@@ -18,6 +18,9 @@ internal sealed record StreamRules
     /// <summary>The process function that takes the query's rows; null for none.</summary>
     public ProcessCall? Process { get; init; }
 
+    /// <summary>Whether the source is a live view with a watermark. Queries read it through subqueries that restore its types.</summary>
+    public bool HasViewWatermark { get; init; }
+
     /// <summary>Whether windows without events are emitted.</summary>
     public bool EmptyWindows { get; init; }
 

@@ -65,6 +65,9 @@ internal sealed class BoundStream(
     /// <summary>Whether an operator reads its sources without a subquery in between.</summary>
     public bool ReadsDirectly(PlanNode node) => Scans(node).All(scan => AreInOneSelect(scan, node));
 
+    /// <summary>Whether an operator reads a view with a watermark, once.</summary>
+    public bool ReadsOneView(PlanNode node) => Rules.HasViewWatermark && CanSplit && Scans(node).Count() == 1;
+
     /// <summary>The conditions that the rows of an operator must meet before they are grouped or projected.</summary>
     public IEnumerable<SqlExpr> ConditionsOn(PlanNode node) => Above(node)
         .TakeWhile(own => own is FilterNode or ApplyNode or JoinNode or InnerJoinNode)

@@ -44,9 +44,25 @@ internal sealed class BufferedScan
         $"(FROM {HistoryPlan.TableName(Source)} WHERE {HistoryPlan.IsDue(SqlText.Name(Events.TimeColumn), HistoryPlan.Batch)})";
 
     /// <summary>The plan over the events that meet a condition.</summary>
-    public PlanNode Where(string condition) => StreamShape.Replace(_plan, Scan, new ScanNode(
-        Scan.Table with { Name = HistoryPlan.TableName(Source) }, [.. Scan.Read.Union([Time, Batch, Sequence, _rowId])],
-        [_query.Compiler.FromText(condition)]));
+    public PlanNode Where(string condition)
+    {
+        List<PlanColumn> columns = [.. Scan.Read.Union([Time, Batch, Sequence, _rowId])];
+        var buffered = new ScanNode(Scan.Table with { Name = HistoryPlan.TableName(Source) }, columns, [_query.Compiler.FromText(condition)]);
+        var plan = StreamShape.Replace(_plan, Scan, buffered);
+        return _query.Rules.HasViewWatermark ? PassThrough(plan) : plan;
+
+        PlanNode PassThrough(PlanNode node)
+        {
+            node = node.MapInputs(PassThrough);
+            if (node is not ProjectNode project) return node;
+            var dropped = project.Input.Columns.Intersect(columns).Except(project.Columns);
+            return project with { Items = [.. project.Items, .. dropped.Select(column => new Assignment(column, SqlExpr.Of(column)))] };
+        }
+    }
+
+    /// <summary>The column of the scan that a value over the plan is; null if it is computed.</summary>
+    public PlanColumn? ColumnOf(SqlExpr value) => value.AsColumn is not { } column ? null : Scan.Read.FirstOrDefault(
+        read => read == column || (_query.Rules.HasViewWatermark && StreamShape.CopiesOf(read, _plan).Contains(column)));
 
     /// <summary>The equalities of its columns with those of another scan. Values of different types would be hashed differently.</summary>
     public List<JoinKey> EqualColumns(BufferedScan other, IEnumerable<SqlExpr> conditions) =>

@@ -30,8 +30,8 @@ internal sealed class OverRule(BoundStream query, WindowNode node)
             needs.Add(need);
         }
 
-        var keys = partitions.Select(key => key.AsColumn).OfType<PlanColumn>()
-            .Where(key => _events.Scan.Read.Contains(key) && _released.IsKnownToOver(node, "partitions", key)).ToList();
+        var keys = partitions.Select(_events.ColumnOf).OfType<PlanColumn>()
+            .Where(key => _released.IsKnownToOver(node, "partitions", key)).ToList();
         var isWanted = $"{_events.Time} <= {HistoryPlan.Time(2)}";
         var isSameKey = SqlWriter.Where(keys.Select(key => $"{SqlText.Name(key.Title)} IS NOT DISTINCT FROM {key}"));
         if (keys.Count > 0) isWanted += $" AND EXISTS (SELECT 1 FROM {_events.DueSql}{isSameKey})";
@@ -63,10 +63,10 @@ internal sealed class OverRule(BoundStream query, WindowNode node)
 
     // A query that may store its events has done so in earlier versions, and its checkpoints must still fit.
     private bool IsRunning(OverCall call) => call.IsOfAllBefore && RunningAggregates.Supports(call) && query.CanSplit
-        && call.Partitions.TrueForAll(key => key.AsColumn is { } column && _events.Scan.Read.Contains(column))
+        && call.Partitions.TrueForAll(key => _events.ColumnOf(key) is not null)
         && query.Rules.Layout == StateLayout.Current && !MaintainedRule.MayStoreSources(query);
 
-    private bool IsByTime(OverCall call) => call.Order is [{ IsDescending: false } key] && key.Value.AsColumn == _events.Time
+    private bool IsByTime(OverCall call) => call.Order is [{ IsDescending: false } key] && _events.ColumnOf(key.Value) == _events.Time
         && _released.IsKnownToOver(node, "orders", _events.Time);
 
     private string WhyUnbounded(OverCall call) => call.Tree.Type() switch

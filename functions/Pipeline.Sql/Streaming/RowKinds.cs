@@ -42,7 +42,8 @@ internal sealed class RowKinds(BoundStream query)
                 $"A SELECT around a stream-stream join or OVER can only filter and project. For anything else, {UseHub}"),
             (SetNode, _) when query.IsStateless(node) => inputs[0],
             _ when _released.StoresRowsAround(node) => query.Unbounded(node, WhyUnbounded(node)),
-            (WindowNode window, _) when query.ReadsDirectly(node) => await new OverRule(query, window).DeriveAsync(),
+            (WindowNode window, _) when query.ReadsDirectly(node) || query.ReadsOneView(node) =>
+                await new OverRule(query, window).DeriveAsync(),
             (JoinNode { Method: JoinMethod.Asof } join, [_, _]) => new AsofJoin(query, join).Derive(),
             (InnerJoinNode or JoinNode { Method: JoinMethod.Regular }, [_, _]) when query.ReadsDirectly(node) =>
                 await new IntervalJoin(query, node).DeriveAsync(),

@@ -12,6 +12,9 @@ internal abstract record StreamPlan(IReadOnlyList<ColumnSchema> Result)
     /// <summary>Of a result that changes: the columns that identify a row; null if only the whole row does.</summary>
     public IReadOnlyList<int>? ResultKey { get; init; }
 
+    /// <summary>The columns by whose watermark a further stream can follow the result.</summary>
+    public IReadOnlyList<TimeAttribute> TimeAttributes { get; init; } = [];
+
     /// <summary>What the result's columns depend on. The planner sets it last.</summary>
     public ResultLineage Lineage { get; init; } = null!;
 }

@@ -16,7 +16,7 @@ internal static class StreamPlanner
         {
             var query = await new StreamBinder(binder, sql, sources, references, cancellationToken).BindAsync();
             var plan = query.Rules.Process is { } call ? await ProcessRule.PlanAsync(query, call) : await ChooseAsync(query);
-            return plan with { Lineage = new ResultLineage(query, plan.Result) };
+            return plan with { Lineage = new ResultLineage(query, plan.Result), TimeAttributes = TimeAttribute.AllOf(query, plan) };
         }
         catch (CannotSplitException e)
         {

@@ -25,7 +25,17 @@ internal enum StreamPartKind
 /// <param name="View">Its name.</param>
 /// <param name="Columns">The columns that are read.</param>
 /// <param name="IsAppendOnly">Whether its own stream only adds rows.</param>
-internal sealed record ViewInput(string View, IReadOnlyList<ColumnSchema> Columns, bool IsAppendOnly);
+internal sealed record ViewInput(string View, IReadOnlyList<ColumnSchema> Columns, bool IsAppendOnly)
+{
+    /// <summary>The column whose watermark the stream follows; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? EventTime { get; init; }
+}
+
+/// <summary>What remains of a query whose stateful subqueries have become live views.</summary>
+/// <param name="Query">The query over those views.</param>
+/// <param name="Steps">Their names, inputs first.</param>
+internal sealed record FinalStep(string Query, IReadOnlyList<string> Steps);
 
 /// <summary>A source, a materialized view over one, or a sink.</summary>
 /// <param name="Kind">Which of them.</param>
@@ -48,6 +58,14 @@ internal sealed record StreamPart(StreamPartKind Kind, string Options = "{}")
     /// <summary>The live views whose changelogs it reads instead; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ViewInput>? ViewInputs { get; init; }
+
+    /// <summary>What its own stream runs; null for the whole query.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FinalStep? FinalStep { get; init; }
+
+    /// <summary>The view or sink of whose query it is a step; null if a statement has named it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? StepOf { get; init; }
 
     /// <summary>Its kind in the catalog.</summary>
     public RelationKind RelationKind() => Kind switch

@@ -4,7 +4,12 @@ using Pipeline.Sql;
 namespace Pipeline.Storage;
 
 /// <summary>A source, a sink or a view over a source, under its name.</summary>
-internal sealed record NamedStreamPart(string Name, ViewDefinition Definition);
+internal sealed record NamedStreamPart(string Name, ViewDefinition Definition)
+{
+    /// <summary>The live views that its query was cut into, inputs first; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<NamedStreamPart>? Steps { get; init; }
+}
 
 /// <summary>What a statement will do to streams.</summary>
 /// <param name="Part">What it stores, with its columns.</param>

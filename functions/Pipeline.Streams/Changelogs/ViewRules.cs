@@ -10,22 +10,29 @@ internal static class ViewRules
     public static StreamSpec Declare(StreamSpec view, string at, List<SpecFault> faults)
     {
         var hasOnlyColumns = view.Format == StreamFormat.Json && view.Columns.All(column => column.Path.Count == 1)
-            && view is { EventTime: null, PartitionKey: [], Properties: [], Pseudonyms: [], Deduplicate: null, Rules.PrimaryKey: [] };
-        if (!hasOnlyColumns) faults.Add(new($"{at}/view", "A view has only 'columns' and 'appendOnly'. Remove the fields about events."));
+            && view is { TimeExpression: null, PartitionKey: [], Properties: [], Pseudonyms: [], Deduplicate: null, Rules.PrimaryKey: [] };
+        if (!hasOnlyColumns) faults.Add(new($"{at}/view", "A view has only 'columns', 'appendOnly' and 'eventTime'. Remove the others."));
+        if (view.EventTime is not null && (at != "" || view.Joins.Count > 0 || view.Rules.HasDeletes || view.Late.Dataset is not null))
+            faults.Add(new($"{at}/eventTime", "A view with an event time must be 'appendOnly' and the only input, without a side output."));
         if (!view.From.Earliest) faults.Add(new("/from", "A stream begins with all rows of a view. Use 'earliest'."));
         if (view.State is not { Ttl: null, WhenFull: FullStatePolicy.Pause })
             faults.Add(new("/state", "A stream has all rows of a view. Set the time to live and the policy on that view."));
-        if (!view.Rules.HasDeletes) return view;
+        if (!view.Rules.HasDeletes) return view with { Rules = view.Rules with { HasViewWatermark = view.EventTime is not null } };
         return view with { Columns = [.. view.Columns, new(Retractions.Gone, "BOOLEAN", [RowChanges.Mark])] };
     }
 
-    /// <summary>Rejects plans that need a watermark, and those that could not begin again from a snapshot.</summary>
+    /// <summary>Rejects plans that lack a watermark, and those that could not begin again from a snapshot.</summary>
     public static void Check(StreamSpec spec, StreamQuery query, List<SpecFault> faults)
     {
         var views = spec.Sources.Count(source => ViewHub.Is(source.Hub));
         if (views == 0) return;
-        if (query is { HasHistory: true } or { IsWindowed: true, IsTotal: false })
-            faults.Add(new("/query", "The rows of a view have no watermark, which this query needs. Read the view's sources instead."));
+        if (spec.Rules.HasViewWatermark)
+        {
+            if (query is { IsTotal: true } or { History.Waits: false } || !NameScope.Same(query.TimeColumn, spec.EventTime!))
+                faults.Add(new("/eventTime", "Running totals and interval joins do not follow the watermark of a view. Remove it."));
+        }
+        else if (query is { HasHistory: true } or { IsWindowed: true, IsTotal: false })
+            faults.Add(new("/query", "This query needs a watermark. Use the event time or a window's bound of one view, or its sources."));
         else if (views < spec.Sources.Count && !query.IsTotal)
             faults.Add(new("/query", "A union of views and sources cannot be computed again. Create a view of each source first."));
     }

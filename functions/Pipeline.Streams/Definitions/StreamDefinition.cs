@@ -63,6 +63,10 @@ public sealed record StreamDefinition(
     [JsonInclude]
     internal DeliveredResult? Delivered { get; init; }
 
+    /// <summary>The same for a stream that follows the watermark of a view; null if no generation has read a new snapshot.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal DeliveredRows? DeliveredRows { get; init; }
+
     /// <summary>The TRUNCATEs that the generation begins behind, by partition; null for none.</summary>
     [JsonInclude]
     internal IReadOnlyDictionary<int, TruncatePosition>? Truncations { get; init; }
@@ -112,3 +116,9 @@ public sealed record StreamDefinition(
 
 /// <summary>A version of a stream whose first output need not repeat the rows that it has inherited.</summary>
 internal sealed record DeliveredResult(int Generation, int SpecVersion);
+
+/// <summary>How far the sinks that cannot replace rows had come when a stream began again with a snapshot of its view.</summary>
+/// <param name="Generation">The generation that reads the snapshot.</param>
+/// <param name="Version">The last version of the view that was read before.</param>
+/// <param name="Watermark">The event time up to which results were emitted.</param>
+internal sealed record DeliveredRows(int Generation, long Version, long Watermark);

@@ -18,6 +18,7 @@ internal sealed class EventIntake
     private readonly EventTimes? _times;
     private readonly string? _timeExpression;
     private readonly bool _hasTime;
+    private readonly bool _hasViewWatermark;
     private readonly long _delay;
     private readonly long _allowed;
     private readonly long _ahead;
@@ -59,7 +60,8 @@ internal sealed class EventIntake
         _hasTime = timeColumn is not null;
         _delay = Micros.Of(spec.Watermark.Delay);
         _allowed = Micros.Of(spec.Late.Allowed);
-        _ahead = Micros.Of(spec.Watermark.MaxAhead);
+        _hasViewWatermark = spec.Rules.HasViewWatermark;
+        _ahead = _hasViewWatermark ? long.MaxValue : Micros.Of(spec.Watermark.MaxAhead);
         BeginsAfter = start.After?.TryGetValue(partition, out var after) == true ? after : null;
         _startTime = BeginsAfter is null && start.Time is { } time ? Micros.Of(time) : long.MinValue;
         _partition = partition;
@@ -191,16 +193,29 @@ internal sealed class EventIntake
     public void BeginVersion(long version, long now)
     {
         (LastSequence, LastEnqueued, IsDirty) = (version, Math.Max(now, LastEnqueued ?? now), true);
-        AdvanceTo(now - _delay);
+        if (!_hasViewWatermark) AdvanceTo(now - _delay);
     }
 
     /// <summary>Takes a row of that version. Each gets a later time, by which stored rows are told apart.</summary>
-    public void TakeRow(ReadOnlyMemory<byte> json)
+    /// <returns>Its event time if it is too late for any result; otherwise null.</returns>
+    public long? TakeRow(ReadOnlyMemory<byte> json)
     {
-        var row = new StreamEvent(json, LastSequence, (++LastEnqueued)!.Value, null);
-        if (Read(row, out var time) is { } reason) Refuse(row, reason);
-        else Place(row, time);
+        var enqueued = (++LastEnqueued)!.Value;
+        // OVER orders the rows of one event time by their sequence numbers.
+        var row = new StreamEvent(json, _reach is null ? LastSequence : enqueued, enqueued, null);
+        if (Read(row, out var time) is { } reason)
+        {
+            Refuse(row, reason);
+            return null;
+        }
+
+        var isLate = _window is null ? IsLate(time, Horizon) : _window.FirstCompleteAt(time) <= Horizon;
+        Place(row, time);
+        return isLate ? time : null;
     }
+
+    private long Horizon =>
+        _window is not null && Watermark is { } watermark ? _window.ClosingAt(Math.Max(watermark - _allowed, _horizon)) : long.MinValue;
 
     // An update is a retraction and an insert. Its second half is checked before its first counts.
     private void Take(in StreamEvent change, IReadOnlyList<(ReadOnlyMemory<byte> Body, string? Fault)> records, int index)
@@ -231,7 +246,7 @@ internal sealed class EventIntake
     private void Place(in StreamEvent taken, long time)
     {
         // Late means: behind the watermark as it was before this event.
-        var horizon = _window is not null && Watermark is { } watermark ? _window.ClosingAt(Math.Max(watermark - _allowed, _horizon)) : long.MinValue;
+        var horizon = Horizon;
         if (IsLate(time, horizon))
             TakeLate(taken, time);
         else
@@ -244,7 +259,7 @@ internal sealed class EventIntake
         if (MaxEventTime is null || time > MaxEventTime)
         {
             MaxEventTime = time;
-            AdvanceTo(time - _delay);
+            if (!_hasViewWatermark) AdvanceTo(time - _delay);
         }
     }
 

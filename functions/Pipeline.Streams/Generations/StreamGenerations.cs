@@ -150,7 +150,8 @@ internal sealed class StreamGenerations(
         var (old, now) = (stream.Definition, services.Time.GetUtcNow());
         List<int> hubs = [.. old.Hubs.Index().Where(source => !ViewHub.Is(source.Item)).Select(source => source.Index)];
         var behind = await changes.BehindAsync(old, now, ct);
-        var isDelivered = (await changes.LoadAsync(old, ct)).Values.All(state => state is { Outbox: [], Inherited: null }
+        var states = (await changes.LoadAsync(old, ct)).Values.ToList();
+        var isDelivered = states.TrueForAll(state => state is { Outbox: [], Inherited: null }
             && (state.Results is not [.., var last] || last.SpecVersion == old.SpecVersion));
         var next = old with
         {
@@ -160,8 +161,17 @@ internal sealed class StreamGenerations(
             Origin = old.Origin ?? old.From,
             IsReplay = true,
             Delivered = isDelivered ? new DeliveredResult(old.Generation + 1, old.SpecVersion) : null,
+            DeliveredRows = stream.Spec.Rules.HasViewWatermark ? DeliveredBy(stream, states.Find(state => state.Commit > 0)) : null,
         };
         await BeginAsync(stream, stream.ETag, next, hubs, ct);
+    }
+
+    private static DeliveredRows? DeliveredBy(ActiveStream stream, PartitionState? last)
+    {
+        var next = stream.Definition.Generation + 1;
+        if (last is not null) return new DeliveredRows(next, last.LastSequence, last.Position.Watermark);
+        // The changes since those rows could not be read, so a query that needs them sends all again.
+        return stream is { DeliveredRows: { } earlier, Query.Plan: not Sql.RowPlan } ? earlier with { Generation = next } : null;
     }
 
     private static ConflictException Conflict(StreamDefinition stream) =>

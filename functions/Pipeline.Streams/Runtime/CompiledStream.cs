@@ -19,10 +19,11 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     public ModelPin? Model => Scorer is null ? null : new ModelPin(Spec.Score!.Model, Scorer.Version, Scorer.Fingerprint);
 
     /// <summary>Whether events that belong together may come through any partition, so that they must be brought together: repeated ones, or those of a join.</summary>
-    public bool GathersEvents { get; init; } = (Spec.Deduplicate is not null && Spec.PartitionKey.Count == 0) || Query.GathersEvents(Spec.PartitionKey);
+    public bool GathersEvents { get; init; } = !Spec.Rules.HasViewWatermark
+        && ((Spec.Deduplicate is not null && Spec.PartitionKey.Count == 0) || Query.GathersEvents(Spec.PartitionKey));
 
     /// <summary>Whether groups, or events, are brought together through the shuffle.</summary>
-    public bool IsShuffled => GathersEvents || (Query.IsWindowed && Query.NeedsShuffle(Spec.PartitionKey));
+    public bool IsShuffled => GathersEvents || (Query.IsWindowed && !Spec.Rules.HasViewWatermark && Query.NeedsShuffle(Spec.PartitionKey));
 
     /// <summary>Whether all of its output may wait for the commit interval of datasets.</summary>
     public bool WritesOnlyDatasets => Sinks.Count > 0 && Sinks.All(sink => sink is DatasetSink or UpsertSink);
@@ -33,6 +34,10 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     /// </summary>
     public bool IsSmallView => Spec.DefinedBy is not null && !GathersEvents && Sinks is [DatasetSink]
         && Query is { IsTotal: true, HasHistory: false, State.Table: null };
+
+    /// <summary>The positions of the sinks that cannot replace a row, such as hubs, webhooks and alerts.</summary>
+    public IReadOnlyList<int> AppendOnlySinks =>
+        [.. Sinks.Index().Where(sink => sink.Item is AlertSink or { Dataset: null, Key: null }).Select(sink => sink.Index)];
 
     /// <summary>The keys of its sinks, as positions in the result.</summary>
     public IReadOnlyList<IReadOnlyList<int>> SinkKeys =>

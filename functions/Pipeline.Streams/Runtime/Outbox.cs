@@ -83,7 +83,8 @@ internal sealed class Outbox(
     /// <param name="cancellationToken">Cancels the work; the call is repeated.</param>
     public async Task ResetAsync(IStreamFence fence, CancellationToken cancellationToken)
     {
-        foreach (var receiver in _receivers.Where(r => r.Sink.Gathers == TimeSpan.Zero))
+        var continuing = stream.DeliveredRows is null ? [] : stream.Compiled.AppendOnlySinks;
+        foreach (var receiver in _receivers.Where(r => r.Sink.Gathers == TimeSpan.Zero && !continuing.Contains(r.Index)))
         {
             await (receiver.Sink is DatasetSink dataset ? dataset.ResetAsync(place.Origin(0), replay!, fence, cancellationToken)
                 : receiver.Sink.ResetAsync(place.Origin(0), replay?.Since, fence, cancellationToken));

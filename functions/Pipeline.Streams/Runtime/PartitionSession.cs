@@ -285,6 +285,15 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         await AddAsync(OutboxKind.Poison, file, events.Count, e => e with { FirstSequence = first }, cancellationToken);
     }
 
+    /// <summary>Withholds from some sinks the results that were added to the next commit since the last such call.</summary>
+    public void Withhold(IReadOnlyList<int> sinks)
+    {
+        for (var i = 0; i < _output.Count; i++)
+        {
+            if (_output[i] is { Kind: OutboxKind.Results, Taken: null }) _output[i] = _output[i] with { Taken = sinks };
+        }
+    }
+
     /// <summary>Notes that the next output ends a <see cref="CommitCycle"/>.</summary>
     public void EndCycle() => _endsCycle = true;
 

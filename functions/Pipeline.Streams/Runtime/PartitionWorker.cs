@@ -399,7 +399,7 @@ internal sealed record WorkerServices(
     DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log,
     IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger, PseudonymKeys Keys, StateCompactor Compactor,
     BacklogSlots Backlogs, BatchInterval Batches, StreamOptions Options, DatasetSinkServices Datasets, MemoryBudget Memory,
-    SenderTasks Senders, Changelog Changelog);
+    SenderTasks Senders, Changelog Changelog, ViewWatermarks Watermarks);
 
 /// <summary>Parameters of the runtime that are not settings.</summary>
 internal sealed record StreamOptions

@@ -109,9 +109,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             var (source, partition) = HubPartition.Of(number);
             var range = await services.Log.RangeAsync(session.Stream.Definition.Hubs[source], partition, ct);
             var (input, _) = await services.States.LoadAsync(session.Stream.Place(StreamStage.Input, number), ct);
-            var hasReadAll = range.Last <= Math.Max(input.LastSequence, range.First - 1)
-                || (input.LastSequence < 0 && range.LastEnqueued < session.Stream.Definition.From.Time);
-            if (!hasReadAll || input.Commit != sender.Commit) return;
+            if (!input.HasReadAll(range, session.Stream.Definition.From, number) || input.Commit != sender.Commit) return;
             inputs.Add(input);
         }
 

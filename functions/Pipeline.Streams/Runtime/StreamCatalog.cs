@@ -124,6 +124,9 @@ internal sealed record ActiveStream(StreamDefinition Definition, string ETag, Co
     /// <summary>The query.</summary>
     public StreamQuery Query => Compiled.Query;
 
+    /// <summary>What this generation must not send again; null for nothing.</summary>
+    public DeliveredRows? DeliveredRows => Definition.DeliveredRows?.Generation == Definition.Generation ? Definition.DeliveredRows : null;
+
     /// <summary>How this version lays out its state.</summary>
     public StoredLayout Layout => field ??= StoredLayout.Of(this);
 

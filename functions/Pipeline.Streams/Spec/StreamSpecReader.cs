@@ -80,7 +80,7 @@ internal static class StreamSpecReader
     {
         var (hub, registry) = fields.Source.Read(reader, hubs);
         var format = ReadFormat(reader, fields);
-        var columns = ReadColumns(reader, fields, format);
+        var columns = ReadColumns(reader, fields, format, isView: ViewHub.Is(hub));
         var properties = fields.Properties.Read(reader, [.. Reserved, EventTimes.Column, .. columns.Select(c => c.Name)]);
         var (eventTime, timeExpression) = ReadEventTime(reader, fields, [.. columns, .. properties.Select(p => p.ToColumn())]);
         return new EventsSpec(
@@ -163,7 +163,7 @@ internal static class StreamSpecReader
         return new StreamFormat(delimiter[0], header);
     }
 
-    private static List<StreamColumn> ReadColumns(SpecReader reader, EventFields own, StreamFormat format)
+    private static List<StreamColumn> ReadColumns(SpecReader reader, EventFields own, StreamFormat format, bool isView)
     {
         var columns = new List<StreamColumn>();
         var section = reader.Read(own.Columns);
@@ -181,7 +181,7 @@ internal static class StreamSpecReader
             fields?.End();
             if (name.Length > 100 || name.Any(char.IsControl))
                 section.Fault(name, "A column name must be 1 to 100 characters without control characters.");
-            if (Reserved.Contains(name, StringComparer.OrdinalIgnoreCase))
+            if (Reserved.Contains(name, StringComparer.OrdinalIgnoreCase) && !(isView && name is "window_start" or "window_end"))
                 section.Fault(name, $"'{name}' is a built-in column of every stream. Rename the column, and set 'path' to its field.");
             if (columns.Exists(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
                 section.Fault(name, $"'{name}' is listed twice; SQL names are case-insensitive.");

@@ -113,6 +113,14 @@ internal sealed record PartitionState
     /// <summary>Whether the generation has ended: who changed the stream sends what is left in the outbox, and nobody commits any more.</summary>
     public bool HasEnded { get; init; }
 
+    /// <summary>The last watermark of the view that it follows; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ViewWatermark? Upstream { get; init; }
+
+    /// <summary>Whether an input partition, given by its number, has all events of its log since its generation's start.</summary>
+    public bool HasReadAll(LogRange log, StreamStart from, int partition) => log.Last <= Math.Max(LastSequence, log.First - 1)
+        || (LastSequence < 0 && (log.LastEnqueued < from.Time || log.Last <= from.After?.GetValueOrDefault(partition, -1)));
+
     /// <summary>The snapshot and the deltas, in the order in which they are restored.</summary>
     public IEnumerable<StateBlob> RowFiles() => Snapshot is null ? Deltas : Deltas.Prepend(Snapshot);
 

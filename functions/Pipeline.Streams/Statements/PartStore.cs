@@ -6,13 +6,16 @@ namespace Pipeline.Streams;
 /// <summary>Stores sources and sinks as plain views are stored, and views over sources as tables.</summary>
 internal sealed class PartStore(DatasetCatalog datasets, TableCommitter tables)
 {
-    /// <summary>All of them, by name, whoever asks.</summary>
+    /// <summary>All of them as their streams run them, by name, whoever asks.</summary>
     public async Task<Dictionary<string, ViewDefinition>> ListAsync(CancellationToken ct)
     {
         AccessContext.Leave();
         var all = await datasets.Relations.ListViewsAsync(ct);
-        return all.Where(relation => relation.View?.Stream is not null).ToDictionary(relation => relation.Name, relation => relation.View!);
+        return all.Where(relation => relation.View?.Stream is not null)
+            .ToDictionary(relation => relation.Name, relation => StepPlanner.AsRun(relation.View!));
     }
+
+    public async Task<bool> IsTakenAsync(string name, CancellationToken ct) => await datasets.Names.ResolveAsync(name, ct) is not null;
 
     public Task<ViewDefinition?> FindAsync(string name, CancellationToken ct) => StreamingViews.FindPartAsync(datasets, name, ct);
 

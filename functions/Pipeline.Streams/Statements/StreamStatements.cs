@@ -12,7 +12,7 @@ namespace Pipeline.Streams;
 /// </summary>
 internal sealed class StreamStatements(
     PartStore store, SourcePlanner sources, DefinitionStore definitions, StreamService streams, StreamRuntime runtime, TimeProvider time,
-    ViewInputPlanner views) : IStreamStatements
+    ViewInputPlanner views, StepPlanner steps) : IStreamStatements
 {
     private const int MaxAttempts = 50;
 
@@ -37,6 +37,7 @@ internal sealed class StreamStatements(
 
     public async Task CreateAsync(NamedStreamPart part, CancellationToken ct)
     {
+        foreach (var step in part.Steps ?? []) await CreateAsync(step, ct);
         var before = await store.FindAsync(part.Name, ct);
         if (part.Definition.Stream is { Kind: StreamPartKind.Source } source) await sources.CreateHubAsync(source, ct);
         await store.WriteAsync(part.Name, part.Definition, ct);
@@ -66,6 +67,16 @@ internal sealed class StreamStatements(
                 await ApplyAsync(definition.Tables.Values.Single(), without: parts, isDefined: false, ct);
             else if (await FindSpecAsync(name, ct) is { } spec && DefinedBy.Of(spec)?.Name == name)
                 await streams.DeleteAsync(StreamingViews.StreamOf(name), ct);
+        }
+
+        foreach (var (name, definition) in parts)
+        {
+            foreach (var step in definition.Stream!.FinalStep?.Steps.Reverse().Except(parts.Select(part => part.Name)) ?? [])
+            {
+                if ((await store.FindAsync(step, ct))?.Stream!.StepOf != name) continue;
+                await streams.DeleteAsync(StreamingViews.StreamOf(step), ct);
+                await store.RestoreAsync(step, before: null, ct);
+            }
         }
     }
 
@@ -125,6 +136,15 @@ internal sealed class StreamStatements(
     private static bool IsSame(JsonElement? stored, JsonObject spec) =>
         stored is { } json && JsonElement.DeepEquals(json, JsonSerializer.SerializeToElement(spec));
 
+    private static void EnsureNamesNoStep(IEnumerable<string> names, Dictionary<string, ViewDefinition> all)
+    {
+        foreach (var name in names)
+        {
+            if (all.GetValueOrDefault(name)?.Stream!.StepOf is { } owner)
+                throw new SpecException("", $"'{name}' is a step of '{owner}', and changes only with it. Create a view of your own.");
+        }
+    }
+
     private static void EnsureFollowsView(ViewDefinition sink, ViewDefinition? replaced, Dictionary<string, ViewDefinition> all)
     {
         var view = sink.Tables.Values.Single();
@@ -151,6 +171,7 @@ internal sealed class StreamStatements(
     {
         var all = await store.ListAsync(ct);
         var replaced = all.GetValueOrDefault(name);
+        EnsureNamesNoStep(definition.Tables.Values.Append(name), all);
         var part = PartOptions.Normalize(definition.Stream!) with { CreatedAt = replaced?.Stream!.CreatedAt ?? time.GetUtcNow() };
         part = part with { InlinesViews = part.Kind is not (StreamPartKind.Source or StreamPartKind.ViewSink) };
         var report = new Report([], []);
@@ -162,10 +183,15 @@ internal sealed class StreamStatements(
         }
 
         all[name] = definition with { Stream = part };
+        List<NamedStreamPart> earlier = [];
         if (part.HasOwnStream())
         {
-            part = part with { ViewInputs = await views.PlanAsync(name, all, report.Notices, ct) };
-            all[name] = definition with { Stream = part };
+            var cut = await steps.PlanAsync(name, all, replaced?.Stream, ct);
+            (earlier, definition) = (cut[..^1], cut[^1].Definition);
+            await TryOutStepsAsync(earlier, all, report, ct);
+            all[name] = StepPlanner.AsRun(definition);
+            part = definition.Stream! with { ViewInputs = await views.PlanAsync(name, all, report.Notices, ct) };
+            all[name] = StepPlanner.AsRun(definition with { Stream = part });
         }
 
         var lowering = new SpecLowering(all);
@@ -185,7 +211,21 @@ internal sealed class StreamStatements(
             }
         }
 
-        return new PlannedStreams(new NamedStreamPart(name, definition with { Stream = part }), report.Notes, report.Notices);
+        var planned = new NamedStreamPart(name, definition with { Stream = part }) { Steps = earlier.Count > 0 ? earlier : null };
+        return new PlannedStreams(planned, report.Notes, report.Notices);
+    }
+
+    private async Task TryOutStepsAsync(
+        List<NamedStreamPart> planned, Dictionary<string, ViewDefinition> all, Report report, CancellationToken ct)
+    {
+        foreach (var (name, step) in planned)
+        {
+            var stored = all.GetValueOrDefault(name)?.Stream;
+            all[name] = step;
+            EnsureKeepsColumns(stored, await TryOutAsync(name, name, all, report, ct), mayGain: true);
+            if (stored is null)
+                report.Notices.Add($"A subquery runs as the live view '{name}', which has its own grants, and is dropped with this one.");
+        }
     }
 
     // Returns the columns of the stream's result.

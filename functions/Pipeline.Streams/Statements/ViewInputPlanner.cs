@@ -5,8 +5,8 @@ using Pipeline.Storage;
 namespace Pipeline.Streams;
 
 /// <summary>
-/// Chooses how a stream reads live views: by their changelogs, unless it needs the watermark of their sources to bound its state. Then it
-/// inlines their queries.
+/// Chooses how a stream reads live views: by their changelogs, and with the watermark of a single view if that bounds its state. If only
+/// the watermarks of their sources do, as for an interval join, it inlines their queries.
 /// </summary>
 internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService streams)
 {
@@ -15,21 +15,35 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
     public async Task<IReadOnlyList<ViewInput>?> PlanAsync(
         string name, IReadOnlyDictionary<string, ViewDefinition> parts, List<string> notices, CancellationToken ct)
     {
-        var lower = new Dictionary<string, ActiveStream?>();
-        foreach (var view in LiveViewsOf(name, parts)) lower[view] = await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct);
+        var lower = new Dictionary<string, CompiledStream?>();
+        foreach (var view in LiveViewsOf(name, parts))
+        {
+            // A step is planned before its stream exists.
+            lower[view] = parts[view].Stream!.StepOf is not null ? await FindPlanAsync(view, parts, ct)
+                : (await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct))?.Compiled;
+        }
+
         if (lower.Count == 0) return null;
         var inputs = new List<ViewInput>();
         foreach (var (view, stream) in lower)
         {
-            var isAppendOnly = stream?.Compiled is { Query.IsWindowed: false, Sinks: [DatasetSink, ..] };
+            var isAppendOnly = stream is { Query.IsWindowed: false, Sinks: [DatasetSink, ..] };
             inputs.Add(new ViewInput(view, await ColumnsAsync(parts[name], view, parts, ct), isAppendOnly));
         }
 
         var running = await streams.FindActiveAsync(StreamingViews.StreamOf(name), ct);
         var readsViews = running?.Definition.Hubs.Any(ViewHub.Is) == true;
+        var mayFollowWatermark = running is null || (readsViews && !running.Query.IsTotal);
+        if (mayFollowWatermark && inputs is [var only] && await WithWatermarkAsync(name, parts, only, lower[only.View], ct) is { } timed)
+            return [timed];
+
         var (query, error) = await TryCompileAsync(name, parts, inputs, ct);
+        // Over a changing table, the planner stores all rows for any query.
+        var changing = inputs.ConvertAll(input => input with { IsAppendOnly = false });
         if (running is not null && !readsViews)
         {
+            if (query?.IsTotal != true && running.Query is { IsTotal: true, HasHistory: false })
+                (inputs, query) = (changing, (await TryCompileAsync(name, parts, changing, ct)).Query);
             // Only running totals can be replaced whole, and only from views without a loss.
             return running.Query.IsTotal && query?.IsTotal == true && query.Sources.Count == inputs.Count ? inputs : null;
         }
@@ -39,8 +53,7 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         if (mayGrow && !readsViews && await TryInlineAsync(name, parts, ct) is { } inlined && NeedsLessState(inlined, query)) return null;
         if (query is null)
         {
-            // Over a changing table, the planner stores all rows for any query.
-            inputs = inputs.ConvertAll(input => input with { IsAppendOnly = false });
+            inputs = changing;
             query = (await TryCompileAsync(name, parts, inputs, ct)).Query ?? throw error!;
         }
 
@@ -48,6 +61,33 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         notices.AddRange(stored.Select(input =>
             $"The state grows with the view '{input.View}', whose rows are all stored. To bound it, give that view a retention."));
         return inputs;
+    }
+
+    /// <summary>What the stream of a view or a sink would run, with its sinks closed; null if it is not valid.</summary>
+    public async Task<CompiledStream?> FindPlanAsync(string name, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        try
+        {
+            return await CompileAsync(name, parts, ct);
+        }
+        catch (SpecException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<ViewInput?> WithWatermarkAsync(
+        string name, IReadOnlyDictionary<string, ViewDefinition> parts, ViewInput input, CompiledStream? lower, CancellationToken ct)
+    {
+        // A sink with a key can delete the rows of a correction only if the stream has stored them.
+        if (lower is null || (!input.IsAppendOnly && parts[name].Stream!.ReadOptions().ContainsKey("key"))) return null;
+        foreach (var time in ViewWatermarks.AttributesOf(lower).Select(one => one.Column).Intersect(input.Columns.Select(one => one.Name)))
+        {
+            var timed = input with { IsAppendOnly = true, EventTime = time };
+            if ((await TryCompileAsync(name, parts, [timed], ct)).Query is not null) return timed;
+        }
+
+        return null;
     }
 
     private static bool NeedsLessState(StreamQuery inlined, StreamQuery? overChangelogs) =>
@@ -90,13 +130,18 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         tried[name] = parts[name] with { Stream = parts[name].Stream! with { ViewInputs = inputs } };
         try
         {
-            var spec = JsonSerializer.SerializeToElement(new SpecLowering(tried).Lower(name));
-            await using var compiled = await compiler.CompileAsync(StreamingViews.StreamOf(name), spec, null, ct, checksOutputs: false);
-            return (compiled.Query, null);
+            return ((await CompileAsync(name, tried, ct)).Query, null);
         }
         catch (SpecException e)
         {
             return (null, e);
         }
+    }
+
+    private async Task<CompiledStream> CompileAsync(string name, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        var spec = JsonSerializer.SerializeToElement(new SpecLowering(parts).Lower(name));
+        await using var compiled = await compiler.CompileAsync(StreamingViews.StreamOf(name), spec, null, ct, checksOutputs: false);
+        return compiled;
     }
 }

@@ -16,7 +16,8 @@ internal static class ViewSources
         {
             var hub = ViewHub.NameOf(input.View);
             var source = new StreamPart(StreamPartKind.Source, OptionsOf(input).ToJsonString()) { Hubs = [hub] };
-            var query = $"SELECT {string.Join(", ", input.Columns.Select(Restore))} FROM {Table}";
+            var values = input.Columns.Select(column => column.Name == input.EventTime ? SqlText.Name(column.Name) : Restore(column));
+            var query = $"SELECT {string.Join(", ", values)} FROM {Table}";
             seen[hub] = new ViewDefinition("", new Dictionary<string, string>()) { Stream = source };
             seen[input.View] = new ViewDefinition(query, new Dictionary<string, string> { [Table] = hub })
             {
@@ -30,13 +31,15 @@ internal static class ViewSources
     private static JsonObject OptionsOf(ViewInput input)
     {
         var columns = new JsonObject();
-        foreach (var column in input.Columns)
+        foreach (var column in input.Columns.Where(column => column.Name != input.EventTime))
         {
             columns[EventName(column)] = EventName(column) == column.Name ? EventType(column)
                 : new JsonObject { ["type"] = EventType(column), ["path"] = $"$.{column.Name}" };
         }
 
-        return new JsonObject { ["view"] = input.View, ["appendOnly"] = input.IsAppendOnly, ["columns"] = columns };
+        var options = new JsonObject { ["view"] = input.View, ["appendOnly"] = input.IsAppendOnly, ["columns"] = columns };
+        if (input.EventTime is { } time) (options["eventTime"], columns[time]) = (time, "TIMESTAMP");
+        return options;
     }
 
     private static string Restore(ColumnSchema column)

@@ -61,8 +61,8 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    // Each generation counts its commits anew.
-    private string IdOf(StreamOrigin origin, int? generation = null) =>
+    /// <summary>The Delta transaction with a partition's last commit. Each generation counts its commits anew.</summary>
+    public string IdOf(StreamOrigin origin, int? generation = null) =>
         string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{context.Index}/{origin.Place}/{generation ?? origin.Generation}");
 
     // A host that has not heard of a replay yet must not add to what the replay makes again.

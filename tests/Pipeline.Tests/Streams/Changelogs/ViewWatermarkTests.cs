@@ -1,0 +1,161 @@
+using Pipeline.Streams;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Streams.Changelogs;
+
+/// <summary>Windows and OVER follow the watermark of the view below them, also where that view is a step of their own query.</summary>
+[Trait("Tier", "Full")]
+public sealed class ViewWatermarkTests : IAsyncLifetime
+{
+    private const string Bars = "select k, window_start, sum(n) as n from ticks group by k, tumble(t, '1 minute')";
+    private const string Moves = "select k, window_start, n - lag(n) over (partition by k order by window_start) as move from bars";
+
+    private readonly StreamCluster _app = new();
+
+    public Task InitializeAsync() => _app.InitializeAsync();
+
+    public Task DisposeAsync() => _app.DisposeAsync();
+
+    [Theory]
+    [InlineData("")]
+    [LongData(", partition_key = 'k'")]
+    public async Task Views_OverBarsWithLateEventsAndAKill_EqualTheirQueries_WithoutANewSnapshot(string options)
+    {
+        const string Longer = "select k, window_start, sum(n) as n from bars group by k, tumble(window_start, '3 minutes')";
+        (string Name, string Query)[] all =
+        [
+            ("moves", Moves),
+            ("longer", Longer),
+            ("large", "from bars where n > 8"),
+            ("running", "select k, window_start, sum(n) over (partition by k order by window_start) as total from large"),
+        ];
+        var (random, upper) = (new Random(TestTier.Seed(1)), all[..TestTier.Count(2, all.Length)]);
+        await _app.RunAsync(Source(options), View("bars", Bars));
+        foreach (var (name, query) in upper) await _app.RunAsync(View(name, query));
+
+        for (var round = 0; round < TestTier.Count(2, 8); round++)
+        {
+            for (var second = round * 240; second < (round + 1) * 240; second += 5)
+                Send(second / 5 % 4, random.Next(10), second - (second % 35 == 0 ? random.Next(200) : 0));
+            if (round == 1) await _app.KillInFlushAsync("datasets/moves/_delta_log/");
+            await _app.RunAsync("flush");
+
+            foreach (var (name, query) in upper)
+            {
+                var closed = name != "longer" ? "" : "where window_start + interval 2 minute <= (select max(window_start) from bars)";
+                var expected = await _app.RunAsync($"from ({query}) {closed}");
+                Assert.NotEmpty(expected);
+                Assert.Equal((name, expected), (name, await _app.RunAsync($"from {name}")));
+            }
+        }
+
+        foreach (var (name, _) in upper) Assert.True(await FollowsWatermarkAsync(name), name);
+    }
+
+    [Theory]
+    [Trait("Tier", "Long")]
+    [InlineData(Moves, 3)]
+    [InlineData("select k, window_start, max(n) as n from bars group by k, tumble(window_start, '1 minute')", 3)]
+    [InlineData("from bars", 4)]
+    public async Task Correction_OfABar_ReachesTheTable_AndRepeatsNoEarlierAlert(string query, int alerts)
+    {
+        await _app.RunAsync(
+            Source(), View("bars", Bars), View("upper", query), "create sink seen from upper with (alert.name = 'a', alert.when = 'true')");
+        SendToBoth(10, 70);
+        await _app.RunAsync("flush");
+        Assert.IsType<Reply.Done>(await new ClusterSession(_app.Cluster).SendAsync(HttpMethod.Post, "streams/bars/flush"));
+        await _app.RunAsync("flush");
+
+        SendToBoth(80, 130, 190);
+        await _app.RunAsync("flush");
+
+        Assert.Equal("2 2 4", await _app.RunAsync("select n from bars"));
+        Assert.Equal(await _app.RunAsync(query), await _app.RunAsync("from upper"));
+        Assert.Equal(alerts, (await _app.Cluster.AnyHost().Get<AlertStore>().LatestAsync("upper", 100, default)).Count);
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Window_OverPlainRows_DropsALateEvent_ButNotThoseOfAPartitionThatWasIdle()
+    {
+        await _app.RunAsync(
+            Source(), View("paid", "select k, n * 2 as n, t from ticks"),
+            View("sums", "select window_start, sum(n) as n from paid group by tumble(t, '1 minute')"));
+        foreach (var (key, expected) in ((int, string)[])[(0, "2"), (1, "4"), (1, "4")])
+        {
+            Send(key, 1, second: 10);
+            Send(key, 1, second: 100);
+            Assert.Equal(expected, await _app.RunAsync("flush", "select n from sums"));
+        }
+
+        var state = await _app.StateAsync("sums");
+        Assert.Equal((2, 1), (state.Generation, state.Counters.Late));
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Over_AtTenTimesTheBars_KeepsItsState()
+    {
+        await _app.RunAsync(Source(), View("bars", Bars), View("moves", Moves));
+        var keys = new List<long>();
+        for (var round = 0; round < 10; round++)
+        {
+            for (var i = 0; i < 25_000; i++) Send(i % 500, 1, second: (60 * ((50 * round) + (i / 500))) + 30);
+            await _app.RunAsync("flush");
+            keys.Add((await _app.StateAsync("moves")).Keys);
+        }
+
+        Assert.All(keys, count => Assert.Equal(500, count));
+        Assert.Equal("249500", await _app.RunAsync("select count(*) from moves"));
+    }
+
+    [Theory]
+    [InlineData($"with bars as ({Bars}) {Moves}", 1)]
+    [LongData($"select k, max(d) from (from ({Bars}) select k, n - lag(n) over (partition by k order by window_start) d) group by k", 2)]
+    [LongData("""
+        with known as (select nullif(k, '0') as k, n, t from ticks), held as (select k, sum(n) as n from known group by k)
+        select held.k, n * price from held left join (select k, max(n) as price from ticks group by k) p on held.k = p.k
+        """, 2)]
+    public async Task Query_OfSeveralSteps_IsCutIntoViews_ThatAreDroppedWithIt(string query, int steps)
+    {
+        const string Names = "select table_name from information_schema.tables where table_name like 'whole%'";
+        await _app.RunAsync(Source(), View("sent", "select k, n, t from ticks"), View("whole", query));
+        for (var second = 0; second < 200; second += 5)
+        {
+            Send(second / 5 % 4, second % 7, second);
+            if (second == 100) await _app.RunAsync("flush", View("whole", query));
+        }
+
+        await _app.RunAsync("flush");
+
+        var closed = query.Contains("tumble", StringComparison.Ordinal) ? "sent where minute(t) < 3" : "sent";
+        Assert.Equal(await _app.RunAsync(query.Replace("ticks", closed, StringComparison.Ordinal)), await _app.RunAsync("from whole"));
+        Assert.Equal(steps + 1, (await _app.RunAsync(Names)).Split(' ').Length);
+        Assert.Contains(query, await _app.RunAsync("show create view whole"), StringComparison.Ordinal);
+        await new ClusterSession(_app.Cluster).FailAsync("drop materialized view whole_step1");
+        Assert.Empty(await _app.RunAsync("drop materialized view whole", Names));
+        Assert.Empty(await _app.RunAsync(View("whole", query), "drop source ticks cascade", Names));
+        Assert.Empty((await _app.Cluster.AnyHost().Get<StreamService>().ListAsync(default)).Streams);
+    }
+
+    private static string Source(string options = "") =>
+        $"create source ticks (k text, n int, t timestamp) with (hub = 'events', event_time = 't', watermark.idle = '1d'{options})";
+
+    private static string View(string name, string query) => $"create or replace materialized view {name} as {query}";
+
+    private async Task<bool> FollowsWatermarkAsync(string view) =>
+        await _app.Cluster.AnyHost().Get<StreamService>().FindActiveAsync(view, default)
+            is { Spec.Rules.HasViewWatermark: true, Definition.Generation: 1 };
+
+    private void Send(int key, int n, int second, int? partition = null) =>
+        _app.Hubs.Append("events", partition ?? key % 2, $$"""{"k": "{{key}}", "n": {{n}}, "t": {{1_767_600_000 + second}}}""");
+
+    private void SendToBoth(params int[] seconds)
+    {
+        foreach (var second in seconds)
+        {
+            Send(0, 1, second, partition: 0);
+            Send(0, 1, second, partition: 1);
+        }
+    }
+}
