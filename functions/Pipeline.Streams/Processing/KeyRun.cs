@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -11,8 +12,11 @@ internal interface IKeyRun
 
     DateTime? NextTimer { get; }
 
-    /// <summary>Takes an event as JSON. Earlier timers must have fired.</summary>
-    void Process(string json, DateTime time);
+    /// <summary>The event over which the function has thrown, as JSON; null for none.</summary>
+    string? FailedEvent { get; }
+
+    /// <summary>Takes the event in a reader's row. Earlier timers must have fired.</summary>
+    void Process(DbDataReader row, DateTime time);
 
     void FireTimersBefore(DateTime time);
 
@@ -42,7 +46,25 @@ internal sealed class KeyRun<TEvent, TState, TRow>(KeyedProcessFunction<TEvent, 
 
     public DateTime? NextTimer => Context.Timers.Count > 0 ? Context.Timers.Min : null;
 
-    public void Process(string json, DateTime time) => Process(JsonSerializer.Deserialize<TEvent>(json, ProcessJson.Options)!, time);
+    public string? FailedEvent { get; private set; }
+
+    /// <summary>What makes an event of a row; null in a harness, which has events.</summary>
+    public Func<DbDataReader, TEvent>? Read { get; init; }
+
+    public void Process(DbDataReader row, DateTime time)
+    {
+        Context.Time = time;
+        var value = Read!(row);
+        try
+        {
+            function.OnEvent(value, Context);
+        }
+        catch
+        {
+            FailedEvent = JsonSerializer.Serialize(value, ProcessJson.Options);
+            throw;
+        }
+    }
 
     public void Process(TEvent value, DateTime time)
     {

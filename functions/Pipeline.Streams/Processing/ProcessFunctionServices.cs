@@ -19,9 +19,10 @@ public static class ProcessFunctionServices
         var nullability = new NullabilityInfoContext();
         var inputs = PropertiesOf(typeof(TEvent)).Where(property => property.CanWrite).ToList();
         if (inputs.Count == 0) throw new ArgumentException($"The properties of {typeof(TEvent).Name} need setters. Make it a record.");
+        var read = EventBinder.Compile<TEvent>(inputs);
         return services.AddSingleton(new ProcessFunction(
             name, inputs.ConvertAll(ColumnOf), [.. PropertiesOf(typeof(TRow)).Select(ColumnOf)],
-            (saved, emit) => new KeyRun<TEvent, TState, TRow>(function, saved, row => emit(ClrTypes.ToJson(row)!)))
+            (saved, emit) => new KeyRun<TEvent, TState, TRow>(function, saved, row => emit(ClrTypes.ToJson(row)!)) { Read = read })
         {
             NotNull = [.. inputs.Where(input => nullability.Create(input).WriteState == NullabilityState.NotNull).Select(ClrTypes.NameOf)],
         });

@@ -86,22 +86,20 @@ internal sealed class ProcessOperator : RowOperator, IRowTarget
         using var rows = Context.Session.Connection.CreateAppender(ProcessSql.Emitted);
         using var states = Context.Session.Connection.CreateAppender(KeyedStates.Changes);
         var keys = 0L;
+        var timeColumn = _function.Inputs.Count;
         for (var hasRow = due.Read(); hasRow; keys++)
         {
             ct.ThrowIfCancellationRequested();
-            var key = due.GetString(0);
+            var (key, saved) = (due.GetString(timeColumn + 1), due.GetValue(timeColumn + 2) as string);
             IKeyRun? run = null;
-            string? current = null;
             try
             {
-                run = _function.Resume(due.IsDBNull(1) ? due.GetString(2) : null, row => rows.CreateRow().AppendValue(row).EndRow());
-                for (; hasRow && due.GetString(0) == key; hasRow = due.Read())
+                run = _function.Resume(saved, row => rows.CreateRow().AppendValue(row).EndRow());
+                for (hasRow = due.Read(); hasRow && !due.IsDBNull(timeColumn); hasRow = due.Read())
                 {
-                    if (due.IsDBNull(1)) continue;
-                    var time = TimeOf(due.GetInt64(1));
+                    var time = TimeOf(due.GetInt64(timeColumn));
                     run.FireTimersBefore(time);
-                    run.Process(current = JsonRows.QuoteNonFinite(due.GetString(2)), time);
-                    current = null;
+                    run.Process(due, time);
                 }
 
                 run.FireTimersBefore(TimeOf(horizon));
@@ -110,7 +108,7 @@ internal sealed class ProcessOperator : RowOperator, IRowTarget
             }
             catch (Exception e)
             {
-                throw Failure(e, key, current, run);
+                throw Failure(e, key, run);
             }
         }
 
@@ -118,12 +116,12 @@ internal sealed class ProcessOperator : RowOperator, IRowTarget
     }
 
     // As an error of SQL, it stays out of the logs if the events have a policy.
-    private SqlExecutionException Failure(Exception error, string key, string? current, IKeyRun? run)
+    private SqlExecutionException Failure(Exception error, string key, IKeyRun? run)
     {
-        var input = (current, run) switch
+        var input = run switch
         {
-            (not null, _) => $"the event {current[..Math.Min(current.Length, MaxShownCharacters)]}",
-            (_, not null) => $"its timer or state at {run.Time:O}",
+            { FailedEvent: { } current } => $"the event {current[..Math.Min(current.Length, MaxShownCharacters)]}",
+            not null => $"its timer or state at {run.Time:O}",
             _ => "its stored state",
         };
         return new SqlExecutionException(

@@ -2,7 +2,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
-/// <summary>The statements around a process function, which takes and emits JSON.</summary>
+/// <summary>The statements around a process function, which emits JSON.</summary>
 internal sealed class ProcessSql(ProcessPlan plan, ProcessFunction function)
 {
     /// <summary>The table that takes the rows of a step.</summary>
@@ -21,33 +21,35 @@ internal sealed class ProcessSql(ProcessPlan plan, ProcessFunction function)
         return $"SELECT max(hash({string.Join(", ", values)})) FROM {Named(rows)}";
     }
 
-    /// <summary>Key, time and JSON of the due rows of a query, by key and time. A key's state comes first, without a time.</summary>
+    /// <summary>
+    /// The due rows of a query, by key and time: the function's inputs, the time, the key and its state. Each key begins with a row that
+    /// has only the last two, and its events have only the others.
+    /// </summary>
     public string Step(string rows, long horizon)
     {
-        var key = string.Join(", ", plan.Key.Select(position => $"CAST({SplitNames.Column(position)} AS VARCHAR)"));
-        var fields = function.Inputs.Select(input => $"{SqlText.Literal(input.Name)}, {ForJson(ValueOf(input), input.Type)}");
+        const string Due = SplitNames.Prefix + "due", Keys = SplitNames.Prefix + "keys";
+        var parts = plan.Key.Select((position, i) => (Name: $"k{SqlText.Number(i)}", Value: SplitNames.Column(position))).ToList();
+        var inputs = function.Inputs
+            .Select((input, i) => (Name: $"v{SqlText.Number(i)}", Value: EventBinder.ColumnSql(ValueOf(input), input.Type))).ToList();
+        var items = parts.Select(part => $"CAST({part.Value} AS VARCHAR) AS {part.Name}")
+            .Concat(inputs.Select(input => $"{input.Value} AS {input.Name}"));
+        var (key, values) = (string.Join(", ", parts.Select(part => part.Name)), string.Join(", ", inputs.Select(input => input.Name)));
+        var isSameKey = string.Join(" AND ", parts.Select(part => $"d.{part.Name} IS NOT DISTINCT FROM k.{part.Name}"));
         return $"""
-            WITH {SplitNames.Prefix}due AS MATERIALIZED (
-                SELECT CAST(json_array({key}) AS VARCHAR) AS key, epoch_us({SplitNames.Column(plan.Time)}) AS time,
-                    CAST(json_object({string.Join(", ", fields)}) AS VARCHAR) AS json, row_number() OVER () AS arrival
-                FROM {Named(rows)})
-            FROM {SplitNames.Prefix}due
-            UNION ALL SELECT key, NULL, state, 0 FROM {KeyedStates.Table}
-            WHERE state IS NOT NULL AND (timer < {SqlText.Number(horizon)} OR key IN (SELECT key FROM {SplitNames.Prefix}due))
-            ORDER BY key, time NULLS FIRST, arrival
+            WITH {Due} AS MATERIALIZED (
+                SELECT {string.Join(", ", items)}, epoch_us({SplitNames.Column(plan.Time)}) AS time, row_number() OVER () AS arrival
+                FROM {Named(rows)}),
+            {Keys} AS MATERIALIZED (
+                SELECT *, row_number() OVER (ORDER BY key) AS id
+                FROM (SELECT *, CAST(json_array({key}) AS VARCHAR) AS key, true AS has_events FROM (SELECT DISTINCT {key} FROM {Due}))
+                FULL JOIN {KeyedStates.Table} USING (key)
+                WHERE has_events OR timer < {SqlText.Number(horizon)})
+            SELECT {values}, time, key, state FROM (
+                SELECT id, time, arrival, {values} FROM {Due} d JOIN {Keys} k ON has_events AND {isSameKey}
+                UNION ALL BY NAME SELECT id, key, state FROM {Keys})
+            ORDER BY id, time NULLS FIRST, arrival
             """;
     }
-
-    private static string ForJson(string value, string type) => type is [.. var element, '[', ']']
-        ? $"list_transform({value}, lambda item: {ScalarForJson("item", element)})" : ScalarForJson(value, type);
-
-    // In the forms that System.Text.Json reads without a loss.
-    private static string ScalarForJson(string value, string type) => type switch
-    {
-        _ when type.StartsWith("TIMESTAMP", StringComparison.Ordinal) => $"strftime(CAST({value} AS TIMESTAMP), '%Y-%m-%dT%H:%M:%S.%fZ')",
-        _ when type.StartsWith("DECIMAL", StringComparison.Ordinal) => $"CAST({value} AS VARCHAR)",
-        _ => value,
-    };
 
     private string Named(string rows) => $"({rows}) AS input({string.Join(", ", plan.Input.Select((_, i) => SplitNames.Column(i)))})";
 

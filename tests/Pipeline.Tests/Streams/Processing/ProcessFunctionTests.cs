@@ -49,7 +49,7 @@ public sealed class ProcessFunctionTests
             bed.Trade(0, 3, "A", -7, 2);
 
             var error = await Assert.ThrowsAsync<ConflictException>(() => host.Runtime.CatchUpAsync("s", default));
-            Assert.Contains("""key ["A"] and the event {"symbol":"A","price":"-7""", error.Message, StringComparison.Ordinal);
+            Assert.Contains("""key ["A"] and the event {"symbol":"A","price":-7""", error.Message, StringComparison.Ordinal);
         }
 
         await using var next = HostOf(bed, new NextVersion());
