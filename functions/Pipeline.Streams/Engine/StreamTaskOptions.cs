@@ -18,6 +18,9 @@ public sealed record StreamTaskOptions
     /// <summary>Windows that start before this time, in microseconds since 1970-01-01 UTC, lack events and are not given out.</summary>
     public long Since { get; init; } = long.MinValue;
 
+    /// <summary>Whether a partial task never closes a window, so that it needs no plans for that.</summary>
+    internal bool OnlySends { get; init; }
+
     /// <summary>The keys of the sinks, as positions in the result.</summary>
     internal IReadOnlyList<IReadOnlyList<int>> SinkKeys { get; init; } = [];
 

@@ -30,9 +30,9 @@ internal sealed class WindowCloser : IDisposable
     private readonly PreparedSql _units;
     private readonly PreparedSql _readUnits;
     private readonly PreparedSql _count;
-    private readonly PreparedSql _clearBlock;
-    private readonly PreparedSql _clearClosed;
-    private readonly PreparedSql _clearUnits;
+    private readonly ScratchTable _blockTable;
+    private readonly ScratchTable _closedTable;
+    private readonly ScratchTable _unitsTable;
     private bool _isEmpty = true;
 
     public WindowCloser(DuckDbSession session, StatePlan plan, StreamWindow window, WindowState state, long since)
@@ -55,7 +55,7 @@ internal sealed class WindowCloser : IDisposable
             + $"LEFT JOIN (SELECT {WindowSql.Start}, {WindowSql.End}, count(*) AS {Rows} FROM {Closed} GROUP BY ALL) c USING ({WindowSql.Start}, {WindowSql.End})");
         _readUnits = session.Prepare($"SELECT * FROM {Units}");
         _count = session.Prepare($"SELECT {WindowSql.Start}, {WindowSql.End}, 0::BIGINT, count(*) FROM {Closed} GROUP BY ALL");
-        (_clearBlock, _clearClosed, _clearUnits) = (session.Prepare($"TRUNCATE {_block}"), session.Prepare($"TRUNCATE {Closed}"), session.Prepare($"TRUNCATE {Units}"));
+        (_blockTable, _closedTable, _unitsTable) = (new(session, _block), new(session, Closed), new(session, Units));
     }
 
     /// <summary>The rows of closed windows from the first value on and before the second: a query that gives the result's columns by position.</summary>
@@ -69,7 +69,7 @@ internal sealed class WindowCloser : IDisposable
         watermark = IsTotal ? Math.Max(Math.Max(watermark, 0), _state.Closed.Watermark) : _window.ClosingAt(watermark);
         if (!_isEmpty)
         {
-            _clearClosed.Run(cancellationToken);
+            _closedTable.Clear();
             _isEmpty = true;
         }
 
@@ -94,8 +94,8 @@ internal sealed class WindowCloser : IDisposable
                 var hasRevisions = _state.Revision > 0 && !IsTotal;
                 if (hasRevisions) _units.Run(cancellationToken);
                 results = Read(hasRevisions ? _readUnits : _count, former, cancellationToken);
-                if (hasRevisions) _clearUnits.Run(cancellationToken);
-                _clearBlock.Run(cancellationToken);
+                if (hasRevisions) _unitsTable.Clear();
+                _blockTable.Clear();
             }
         }
 
@@ -121,13 +121,14 @@ internal sealed class WindowCloser : IDisposable
         var typed = string.Join(", ", _result.Select(column => $"CAST({column.Name} AS {column.Type}) AS {column.Name}"));
         var rows =
             _session.Create(Retracted, $"SELECT {typed} FROM ({_finalSql}) EXCEPT SELECT {_names} FROM {Closed}", cancellationToken);
-        _clearBlock.Run(cancellationToken);
+        _blockTable.Clear();
         return rows;
     }
 
     public void Dispose()
     {
-        foreach (var statement in (PreparedSql[])[_due, _final, _units, _readUnits, _count, _clearBlock, _clearClosed, _clearUnits]) statement.Dispose();
+        foreach (var statement in (IDisposable[])[_due, _final, _units, _readUnits, _count, _blockTable, _closedTable, _unitsTable])
+            statement.Dispose();
     }
 
     private bool IsTotal => _window.Kind == StreamWindowKind.Always;

@@ -13,6 +13,9 @@ internal sealed class WindowState : IDisposable
     /// <summary>Merging is not worth it for fewer rows.</summary>
     private const long FewRows = 20_000;
 
+    /// <summary>Each output of running totals reads and copies all their states, so these are merged sooner.</summary>
+    private const long FewTotals = 2_000;
+
     /// <summary>To write so few takes as long as to write one.</summary>
     private const long FewestRows = 1_000;
 
@@ -257,7 +260,8 @@ internal sealed class WindowState : IDisposable
     /// <summary>Merges the rows that are in files, if there are many more than groups.</summary>
     public void MergeIfWorthwhile()
     {
-        if ((Rows > FewRows && Rows > 2 * _mergedRows) || _forgotten > MaxForgotten)
+        var few = _window.Kind == StreamWindowKind.Always && _plan.Table is null ? FewTotals : FewRows;
+        if ((Rows > few && Rows > 2 * _mergedRows) || _forgotten > MaxForgotten)
         {
             Merge();
         }

@@ -38,6 +38,7 @@ internal abstract class StreamOperator(OperatorContext context) : IDisposable
         RowPlan plan => new StatelessOperator(context, plan),
         ProcessPlan plan => new ProcessOperator(context, plan),
         BufferedPlan plan => new BufferedOperator(context, plan),
+        WindowPlan plan when context.Options.OnlySends => new StateOperator(context, plan),
         WindowPlan plan => new WindowOperator(context, plan),
         JoinedWindowPlan plan => JoinedWindowOperator.Open(context, plan),
         MaintainedPlan plan when context.Options.IsPartial => new StateOperator(context, plan),

@@ -100,7 +100,7 @@ internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
             try
             {
                 var options = new StreamTaskOptions { Folder = folder.Path, IsPartial = true, MemoryLimitBytes = memory.Limit() };
-                return new SenderTask(StreamTask.Open(query, options), folder);
+                return new SenderTask(StreamTask.Open(query, options with { OnlySends = true }), folder);
             }
             catch
             {
