@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using Pipeline.EndToEnd.Fixtures;
 
 namespace Pipeline.EndToEnd.Dashboard;
 
@@ -48,6 +49,44 @@ public sealed class StreamEditTests(DashboardSite site)
         await Button(tab, "Resend all").ClickAsync();
 
         await tab.SeesAsync("sent to trades.");
+    }
+
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Chart_OfALiveView_FollowsItsSubscription_WithALineForEachKey()
+    {
+        await using var app = await RunningApp.StartAsync();
+        await app.ExecuteAsync("""
+            create source s (shop int, n int, t timestamp) with (hub = 'events', event_time = 't', partition_key = 'shop');
+            create materialized view sold as select shop, sum(n) as n from s group by shop;
+            create materialized view bars as select shop, window_start, sum(n) as n from s group by shop, tumble(t, '1 minute');
+            create sink high from sold with (alert.name = 'high', alert.when = 'n > 500', alert.once = true)
+            """);
+        await SendAsync(minute: 0);
+        await using var tab = await site.OpenAsync("/streams/sold", app: app);
+        await tab.SeesAsync("Live rows");
+
+        await SendAsync(minute: 1);
+        await SendAsync(minute: 2);
+
+        await tab.SeesAsync("high firing");
+        await tab.LooksRightAsync("live-view");
+        await tab.Page.GetByText("Table", new() { Exact = true }).ClickAsync();
+        await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Cell, new() { Name = "963", Exact = true }));
+        Assert.Equal(0, await tab.Page.GetByRole(AriaRole.Cell, new() { Name = "321", Exact = true }).CountAsync());
+        await tab.GoAsync("/streams/bars");
+        await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "bars", Exact = true }));
+        await tab.SeesAsync("Live rows");
+        await tab.SeesAsync("4712");
+
+        async Task SendAsync(int minute)
+        {
+            var time = $"\"t\": \"2026-01-05T08:0{minute}:30Z\"";
+            using var posted = await app.PostAsync(
+                $$"""[{"shop": 4711, "n": 321, {{time}}}, {"shop": 4712, "n": 50, {{time}}}]""", "api/hubs/events/events?partitionKey=shop");
+            posted.EnsureSuccessStatusCode();
+            await app.ExecuteAsync("flush");
+        }
     }
 
     private static string Spec(string query) => $$"""

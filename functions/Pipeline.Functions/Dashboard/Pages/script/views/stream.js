@@ -8,8 +8,10 @@ import { act, card, confirm, empty, facts, fault, head, pill, table, tabs, toast
 import { driftCard } from "../parts/model-quality.js";
 import { json } from "../parts/json.js";
 import { firstRows, numeric } from "../parts/rows.js";
+import { subscribe } from "../parts/subscription.js";
 
 const WINDOWS = 40, KEPT = 600, LINES = 8;
+const TOTALS = /^(running totals|stores (?!the events of open windows))/;
 // What was seen of each stream while this page was open; it outlasts a look at another view.
 const seen = new Map();
 const RANGES = [[10, "10 min"], [60, "1 h"], [1440, "24 h"]];
@@ -31,7 +33,7 @@ const alertRow = ({ name, status, windowStart, windowEnd, eventTime, row }) => h
 
 export default (root, context, { id }) => {
   const address = `api/streams/${path(id)}`;
-  const known = { view: null, state: null, windows: null, alerts: null, letters: null, history: [], failure: null };
+  const known = { view: null, state: null, windows: null, rows: null, alerts: null, letters: null, history: [], failure: null };
   const chosen = { mode: "chart", column: null, minutes: 60 };
   const past = seen.get(id) ?? seen.set(id, []).get(id);
   const ask = (where, options = {}) => call(where, { ...options, signal: context.signal });
@@ -48,7 +50,7 @@ export default (root, context, { id }) => {
   }, new Map()).values()];
 
   const windowsCard = () => {
-    const { columns, windows } = known.windows;
+    const { columns, windows, current } = known.rows ?? known.windows;
     const label = labelOf(columns, known.view?.plan);
     const choices = columns.map((column, i) => ({ column, i })).filter(({ column, i }) => numeric.test(column.type) && i !== label);
     const y = chosen.column ?? choices[0]?.i;
@@ -59,16 +61,18 @@ export default (root, context, { id }) => {
       (series.get(name) ?? series.set(name, []).get(name)).push([isTimed ? Date.parse(window.end) : order, Number(row[y])]);
     }
     const ranked = [...series].sort((a, b) => b[1].length - a[1].length || (a[0] < b[0] ? -1 : 1));
-    const latest = windows[0];
+    const latest = current ? {} : windows[0];
+    const title = isTimed ? "Windows" : "Latest rows";
     return h("section", { class: "card" },
-      h("header", {}, h("h2", {}, isTimed ? "Windows" : "Latest rows"),
+      h("header", {}, h("h2", {}, current ? "Live rows" : title),
         h("div", { class: "actions" },
           chosen.mode === "chart" && choices.length > 1 ? h("label", { class: "check" }, "Value", h("select", { onchange: event => { chosen.column = Number(event.target.value); draw(); } }, choices.map(({ column, i }) => h("option", { value: i, selected: i === y }, column.name)))) : null,
           tabs("Show as", [["chart", "Chart"], ["table", "Table"]], chosen.mode, mode => { chosen.mode = mode; draw(); }))),
       windows.length === 0 ? empty("streams", "No window has closed yet", "A window closes once the event-time watermark passes its end.")
         : chosen.mode === "chart" ? h("div", { class: "body" }, lines(ranked.slice(0, LINES).map(([name, points]) => ({ name, points })), { label: `${columns[y]?.name ?? ""} by window`, x: isTimed ? "time" : "window", legend: true, none: "No numeric values to plot." }),
           ranked.length > LINES && h("p", { class: "hint" }, `${LINES} of ${count(ranked.length)} groups; the table shows all.`))
-        : [latest.end && h("p", { class: "body hint" }, `The window that ended ${moment(latest.end)}${latest.closedAt ? ` and was closed ${moment(latest.closedAt)}` : ""}, and those before it.`), firstRows("Windows", columns, windows.flatMap(window => window.rows))]);
+        : [latest.end && h("p", { class: "body hint" }, `The window that ended ${moment(latest.end)}${latest.closedAt ? ` and was closed ${moment(latest.closedAt)}` : ""}, and those before it.`),
+          firstRows("Windows", columns, current ?? windows.flatMap(window => window.rows))]);
   };
 
   const partitions = state => card("Partitions", null, table("Partitions", [{ text: "Partition" }, { text: "Events/s", num: true }, { text: "Lag", num: true }, { text: "Open keys", num: true }, { text: "Memory", num: true }, { text: "Watermark" }, { text: "Commits", num: true }],
@@ -133,7 +137,7 @@ export default (root, context, { id }) => {
           ["Lag", compact(state.lag), "events"], ["Watermark", state.watermark ? ago(state.watermark) : "–"],
           ["Events", compact(state.counters.events)], ["Late", compact(state.counters.late)],
           ["Dead letters", compact(state.counters.deadLettered)], ["Open keys", compact(state.keys), bytes(state.bytes)]))),
-        known.windows && windowsCard(),
+        (known.rows ?? known.windows) && windowsCard(),
         h("div", { class: "actions", key: "range" }, tabs("Time range", RANGES, chosen.minutes, minutes => { chosen.minutes = minutes; draw(); })),
         h("div", { class: "columns" },
           h("div", { class: "third" }, card("Throughput", "events/s", h("div", { class: "body" }, lines([{ name: "events/s", points: points.map(p => [p.at, p.rate]) }], { label: "Events per second", x: "time", zero: true, height: 200 })))),
@@ -167,10 +171,21 @@ export default (root, context, { id }) => {
     await Promise.all([
       ask(address).then(found => show("view", found)),
       // A stream that cannot run has no windows; its alarm says why.
-      ask(`${address}/windows?top=${WINDOWS}`).then(found => show("windows", found), error => { if (error.status !== 409) throw error; }),
+      known.rows ?? ask(`${address}/windows?top=${WINDOWS}`)
+        .then(found => show("windows", found), error => { if (error.status !== 409) throw error; }),
       ask(`${address}/alerts?top=100`).then(found => show("alerts", found.alerts)),
       ask(`${address}/quarantine?top=100`).then(found => show("letters", found.events)),
     ]);
+  });
+  // A live view is followed by a subscription, which needs only the grant on that view.
+  let next = null, maySubscribe = true;
+  context.every(200, async () => {
+    const { spec, plan } = known.view ?? {}, name = spec?.definedBy?.name;
+    if (!maySubscribe || !name || spec.sinks[0].dataset !== name) return;
+    next ??= subscribe(ask, name, { isTotal: plan?.some(line => TOTALS.test(line)), maxWindows: WINDOWS });
+    known.rows = await next().catch(error => { if (error.name === "AbortError") throw error; return null; });
+    maySubscribe = known.rows !== null;
+    draw();
   });
   draw();
 };
