@@ -33,7 +33,10 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, Dur
         // The steps of a workflow are listed as jobs of their own.
         foreach (var job in recent.Where(job => job.Kind != WorkflowSpec.Kind && job.Status != JobStatus.Canceled))
         {
-            foreach (var (use, id) in Outputs(usesOf[job.Id]).Where(output => seen.Add(output.Id))) AddRun(graph, use, id, job);
+            // A DROP that was refused has left its table as it was.
+            var writes = usesOf[job.Id]
+                .FindAll(use => job.Status != JobStatus.Failed || use.Action?.StartsWith("DROP", StringComparison.Ordinal) != true);
+            foreach (var (use, id) in Outputs(writes).Where(output => seen.Add(output.Id))) AddRun(graph, use, id, job);
         }
 
         foreach (var schedule in (await schedules.ListAsync(client, ct)).Schedules) await AddScheduleAsync(graph, schedule, ct);

@@ -9,6 +9,10 @@ internal sealed record NamedStreamPart(string Name, ViewDefinition Definition)
     /// <summary>The live views that its query was cut into, inputs first; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NamedStreamPart>? Steps { get; init; }
+
+    /// <summary>The new columns of the views whose types it widens; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, IReadOnlyList<ColumnSchema>>? Widened { get; init; }
 }
 
 /// <summary>What a statement will do to streams.</summary>

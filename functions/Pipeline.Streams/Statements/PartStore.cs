@@ -46,6 +46,19 @@ internal sealed class PartStore(DatasetCatalog datasets, TableCommitter tables)
         }, ct);
     }
 
+    /// <summary>Gives a view and its stored rows wider types.</summary>
+    public Task WidenAsync(string name, IReadOnlyList<ColumnSchema> columns, CancellationToken ct) => tables.CommitAsync(name, table =>
+    {
+        if (StreamingViews.Of(table) is not { Stream: { } part } view || part.Columns.SequenceEqual(columns)) return null;
+        var stored = ParquetCarrier.WithStoredNames(columns);
+        return new TableChange("ALTER TABLE")
+        {
+            Columns = stored,
+            Retyped = [.. stored.Except(ParquetCarrier.WithStoredNames(part.Columns)).Select(column => column.Name)],
+            StreamingView = view with { Stream = part with { Columns = columns } },
+        };
+    }, ct);
+
     /// <summary>Makes the table of a new view one of the <see cref="TotalsTables"/>.</summary>
     public Task MarkAsTotalsAsync(string name, CancellationToken ct) => tables.CommitAsync(
         name,

@@ -55,6 +55,8 @@ internal sealed class StreamStatements(
             throw PartOptions.InStatement(e);
         }
 
+        // Only now, because the old generations had pending rows of the old types. The new ones retry until their rows fit.
+        foreach (var (view, columns) in part.Widened?.AsEnumerable() ?? []) await store.WidenAsync(view, columns, ct);
         if (before is null && await streams.EmitsTotalsAsync(StreamingViews.StreamOf(part.Name), ct))
             await store.MarkAsTotalsAsync(part.Name, ct);
     }
@@ -158,15 +160,6 @@ internal sealed class StreamStatements(
             throw new SpecException("", $"The sink has the rows of '{other}'. Drop it first.");
     }
 
-    // As in PostgreSQL, a replaced view can only gain columns: its table has rows with the others.
-    private static void EnsureKeepsColumns(StreamPart? stored, List<ColumnSchema> columns, bool mayGain)
-    {
-        if (stored?.Kind != StreamPartKind.View) return;
-        if (stored.Columns.SequenceEqual(mayGain ? columns.Take(stored.Columns.Count) : columns)) return;
-        throw new SpecException("", $"Its columns are {string.Join(", ", stored.Columns.Select(c => $"{c.Name} {c.Type}"))}. Only a new "
-            + "query of the view can change them, by adding columns at the end. Otherwise, drop the view and create it again.");
-    }
-
     private async Task<PlannedStreams> PlanAsync(string name, ViewDefinition definition, CancellationToken ct)
     {
         var all = await store.ListAsync(ct);
@@ -194,7 +187,7 @@ internal sealed class StreamStatements(
             all[name] = StepPlanner.AsRun(definition with { Stream = part });
         }
 
-        var lowering = new SpecLowering(all);
+        var (lowering, widened) = (new SpecLowering(all), new Dictionary<string, IReadOnlyList<ColumnSchema>>());
         if (part.Kind == StreamPartKind.PlainView) part = part with { Columns = await sources.DescribeAsync(lowering.Lower(name), ct) };
         foreach (var owner in lowering.OwnersOfStreams(name))
         {
@@ -202,7 +195,8 @@ internal sealed class StreamStatements(
             try
             {
                 var columns = await TryOutAsync(owner, name, all, report, ct);
-                EnsureKeepsColumns(owner == name ? replaced?.Stream : all[owner].Stream, columns, mayGain: owner == name);
+                if (owner == name) ViewColumns.EnsureKept(replaced?.Stream, columns);
+                else if (ViewColumns.AreWidened(owner, columns, all)) widened[owner] = columns;
                 if (isOwn) part = part with { Columns = columns };
             }
             catch (SpecException e) when (!isOwn)
@@ -211,7 +205,13 @@ internal sealed class StreamStatements(
             }
         }
 
-        var planned = new NamedStreamPart(name, definition with { Stream = part }) { Steps = earlier.Count > 0 ? earlier : null };
+        report.Notices.AddRange(widened.SelectMany(view => view.Value.Except(all[view.Key].Stream!.Columns),
+            (view, column) => $"Column '{column.Name}' of '{view.Key}' becomes {column.Type}."));
+        var planned = new NamedStreamPart(name, definition with { Stream = part })
+        {
+            Steps = earlier.Count > 0 ? earlier : null,
+            Widened = widened.Count > 0 ? widened : null,
+        };
         return new PlannedStreams(planned, report.Notes, report.Notices);
     }
 
@@ -222,7 +222,7 @@ internal sealed class StreamStatements(
         {
             var stored = all.GetValueOrDefault(name)?.Stream;
             all[name] = step;
-            EnsureKeepsColumns(stored, await TryOutAsync(name, name, all, report, ct), mayGain: true);
+            ViewColumns.EnsureKept(stored, await TryOutAsync(name, name, all, report, ct));
             if (stored is null)
                 report.Notices.Add($"A subquery runs as the live view '{name}', which has its own grants, and is dropped with this one.");
         }

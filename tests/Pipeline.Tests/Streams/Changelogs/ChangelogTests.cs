@@ -2,6 +2,7 @@ using System.Net;
 using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Streams.Runtime;
 using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Changelogs;
@@ -155,6 +156,53 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(0, await Cluster.AnyHost().Get<StateSubjects>().FindAsync("upper", subject, null, default));
 
         async Task<int> CountAlertsAsync() => (await Cluster.AnyHost().Get<AlertStore>().LatestAsync("upper", 100, default)).Count;
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Column_OfASource_WidensWithItsViews_UnlessAChangelogHasIt()
+    {
+        var wider = Source.Replace("create", "create or replace").Replace("n int", "n double");
+        _app.Hubs.Append("events", 0, """{"k": "a", "n": 10, "t": 1767600000}""");
+        await _app.RunAsync(
+            Source, Held, Paid(1), "create materialized view total as select sum(n) as n from ticks",
+            "create materialized view top as select max(n) from held", "create materialized view keys as select count(k) from held", "flush");
+        Assert.Contains("'top' has its column n", $"{await new ClusterSession(Cluster).TryAsync(wider)}");
+
+        await _app.RunAsync("drop materialized view top", wider);
+        _app.Hubs.Append("events", 1, """{"k": "a", "n": 9.5, "t": 1767600001}""");
+
+        Assert.Equal("a:19.5:19.5:19.5:1", await _app.RunAsync("flush", "from held, total, (select sum(amount) from paid), keys"));
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Alert_OnKeyedTotals_IsAtMostTenRequestsBehindItsEvent()
+    {
+        await _app.RunAsync(Source, Held, "create sink big from held with (alert.name = 'big', alert.when = 'n > 5')", "flush");
+        var (sender, receiver) = (Cluster.Hosts[0].Get<StreamRuntime>(), Cluster.Hosts[1].Get<StreamRuntime>());
+        var sequences = new List<int>();
+        for (var i = 0; i < 5; i++)
+        {
+            // Longer than definitions and policies are cached. The scheduler's loop would have listed the definitions meanwhile.
+            Cluster.Clock.Advance(TimeSpan.FromSeconds(3));
+            foreach (var host in Cluster.Hosts) await host.Get<StreamCatalog>().StreamsAsync(default);
+            Cluster.Storage.Latency = TimeSpan.FromMilliseconds(20);
+            Cluster.Storage.TakeRequests();
+            _app.Hubs.Append("events", 0, """{"k": "a", "n": 6, "t": 1767600000}""");
+            await sender.ProcessAsync("events", 0, [_app.Hubs.Log("events", 0)[^1]], default);
+            await Task.WhenAll(Enumerable.Range(0, 2).Select(partition =>
+                receiver.ShuffleAsync(partition, [_app.Hubs.Log(FakeHubs.Shuffle, partition)[^1]], default)));
+
+            var requests = Cluster.Storage.TakeRequests();
+            var alert = requests.Single(request => request.IsChange && request.Path.StartsWith(AlertStore.Container, StringComparison.Ordinal));
+            requests.RemoveAll(request => request.Span.End > alert.Span.End);
+            output.WriteLine(string.Join('\n', requests));
+            sequences.Add(StorageRequest.InSequence(requests));
+        }
+
+        // Cold caches and stalls can only lengthen a sequence.
+        Assert.InRange(sequences.Min(), 1, 10);
     }
 
     private static string Paid(int rate) => $"create or replace materialized view paid as select k, n * {rate} as amount from ticks";

@@ -133,6 +133,7 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         Assert.Equal(steps + 1, (await _app.RunAsync(Names)).Split(' ').Length);
         Assert.Contains(query, await _app.RunAsync("show create view whole"), StringComparison.Ordinal);
         await new ClusterSession(_app.Cluster).FailAsync("drop materialized view whole_step1");
+        Assert.DoesNotContain("Failed", (await _app.Cluster.AnyHost().SendAsync(HttpMethod.Get, "lineage")).Body);
         Assert.Empty(await _app.RunAsync("drop materialized view whole", Names));
         Assert.Empty(await _app.RunAsync(View("whole", query), "drop source ticks cascade", Names));
         Assert.Empty((await _app.Cluster.AnyHost().Get<StreamService>().ListAsync(default)).Streams);
