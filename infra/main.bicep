@@ -87,6 +87,9 @@ param alwaysReady string = ''
 @description('Run streams, from event hubs or Kafka. auto runs them if there is an input hub.')
 param streams 'auto' | 'true' | 'false' = 'auto'
 
+@description('Scale streams out by the triggers of their hubs. If false, one instance runs them all, which costs a small flow less.')
+param streamScaleOut 'true' | 'false' = 'true'
+
 @description('Comma-separated input hubs for streams, at most four, or none.')
 param inputHubs string
 
@@ -429,6 +432,7 @@ module app 'modules/function-app.bicep' = {
     eventHubsHostName: hasEventHubs ? eventHubs!.outputs.hostName : 'none.invalid'
     inputHubs: streamsEnabled ? inputs : []
     streamsEnabled: streamsEnabled
+    streamScaleOut: streamScaleOut == 'true'
     shuffleHub: shuffleHub
     uploadHub: uploadHub
     consumerGroup: consumerGroup

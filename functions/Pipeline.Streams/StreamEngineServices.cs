@@ -13,12 +13,14 @@ internal static class StreamEngineServices
     public static IServiceCollection AddStreamEngine(this IServiceCollection services, IConfiguration configuration)
     {
         services.TryAddSingleton<IRowScorers, NoRowScorers>();
+        var hasPump = HubPump.IsEnabled(configuration);
         return services
             .AddEventHubSender(configuration)
             .AddStreamSinks(configuration)
             .AddSingleton<HubSlots>()
             .AddSingleton<Quarantine>()
             .AddSingleton<EventHubLog>()
+            .AddSingleton<ILogFollower>(provider => provider.GetRequiredService<EventHubLog>())
             .AddSingleton<IPartitionLog>(provider => new SourceLogs(
                 provider.GetRequiredService<EventHubLog>(), provider.GetRequiredService<HubSlots>(), provider.GetService<IKafkaLog>(),
                 provider.GetService<IHubNamespace>())
@@ -64,7 +66,8 @@ internal static class StreamEngineServices
                 : new SoleOwnership())
             .AddSingleton(provider => new StreamRuntime(
                 provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>(),
-                provider.GetRequiredService<IPartitionOwnership>(), provider.GetRequiredService<StreamGenerations>()))
+                provider.GetRequiredService<IPartitionOwnership>(), provider.GetRequiredService<StreamGenerations>(),
+                runtime => hasPump ? ActivatorUtilities.CreateInstance<HubPump>(provider, runtime) : null))
             .AddSingleton<PartStore>()
             .AddSingleton<SourcePlanner>()
             .AddSingleton<StreamStatements>()

@@ -37,6 +37,9 @@ param inputHubs string[]
 @description('Run the timers and the shuffle that streams need, whatever their source.')
 param streamsEnabled bool
 
+@description('Deliver events by triggers. If false, the instance of the stream timer receives the hubs.')
+param streamScaleOut bool
+
 param shuffleHub string
 param uploadHub string
 param consumerGroup string
@@ -238,6 +241,7 @@ module settings 'app-settings.bicep' = {
     conditionalNames: concat(
       [
         'PipelineSignIn'
+        'PipelineStreamScaleOut'
         'PipelineRedisConnection'
         'PipelineRedisClientId'
         'PipelineRedisRegion'
@@ -310,6 +314,12 @@ module settings 'app-settings.bicep' = {
             'AzureWebJobs.StreamShuffle.Disabled': 'true'
             'AzureWebJobs.StreamTick.Disabled': 'true'
           },
+      streamScaleOut
+        ? {}
+        : union(
+            { PipelineStreamScaleOut: 'false', 'AzureWebJobs.StreamShuffle.Disabled': 'true' },
+            toObject(range(1, 4), slot => 'AzureWebJobs.StreamHub${slot}.Disabled', slot => 'true')
+          ),
       // In a private network uploads are told through a hub; else by a webhook for each of the blob triggers.
       vnetEnabled
         ? toObject(

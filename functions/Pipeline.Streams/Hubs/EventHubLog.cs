@@ -13,7 +13,7 @@ namespace Pipeline.Streams;
 /// takes a partition from the triggers.
 /// </summary>
 internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, TimeProvider time, ILocalHubs? local = null)
-    : IPartitionLog, IAsyncDisposable
+    : IPartitionLog, ILogFollower, IAsyncDisposable
 {
     // The hub admits five readers of a partition in a group, across all instances. One that it rejects waits for a free slot.
     private const int ReadersOfAPartition = 2;
@@ -92,6 +92,21 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, 
             ? own.Scan(partition, first, last).ToAsyncEnumerable()
             : EventBuffer.BatchAsync(ReadAsync(hub, partition, first, last, cancellationToken), withProperties, time);
 
+    /// <summary>Receives a partition in the consumer group of the triggers, which must be disabled.</summary>
+    public async IAsyncEnumerable<LogBatch> FollowAsync(
+        string hub, int partition, long first, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var group = configuration["PipelineConsumerGroup"] ?? EventHubConsumerClient.DefaultConsumerGroupName;
+        // A hub may reject a position beyond its last event.
+        var from = first == 0 ? EventPosition.Earliest : EventPosition.FromSequenceNumber(first - 1, isInclusive: false);
+        await using var receiver = _hubs.Receiver(hub, group, Id(partition), from, Prefetch);
+        while (true)
+        {
+            if (await PollAsync(hub, receiver, Prefetch, cancellationToken) is [.., var last] events)
+                yield return new LogBatch(events, last.SequenceNumber + 1);
+        }
+    }
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _hubs.DisposeAsync();
 
@@ -116,10 +131,13 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, 
         }
     }
 
-    private async Task<List<StreamEvent>> ReceiveAsync(string hub, PartitionReceiver receiver, int most, CancellationToken cancellationToken)
+    private async Task<List<StreamEvent>> ReceiveAsync(string hub, PartitionReceiver receiver, int most, CancellationToken ct) =>
+        await PollAsync(hub, receiver, most, ct) is { Count: > 0 } events ? events
+            : throw new EventHubException($"Timed out reading event hub '{hub}', although it has events.");
+
+    private async Task<List<StreamEvent>> PollAsync(string hub, PartitionReceiver receiver, int most, CancellationToken cancellationToken)
     {
         var received = await _hubs.GuardAsync(hub, () => receiver.ReceiveBatchAsync(most, EventHubClients.Patience, cancellationToken), cancellationToken);
-        List<StreamEvent> events = [.. received.Select(data => StreamEventConverter.Read(data.GetRawAmqpMessage()))];
-        return events.Count > 0 ? events : throw new EventHubException($"Timed out reading event hub '{hub}', although it has events.");
+        return [.. received.Select(data => StreamEventConverter.Read(data.GetRawAmqpMessage()))];
     }
 }

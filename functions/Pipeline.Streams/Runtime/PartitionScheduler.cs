@@ -47,6 +47,9 @@ internal sealed partial class PartitionScheduler(
         Release,
     }
 
+    /// <summary>What receives the hubs while this instance searches for orphans; null where triggers do.</summary>
+    public HubPump? Pump { get; init; }
+
     /// <summary>Whether the last search for orphans found a running stream, or this instance owns a partition.</summary>
     public bool HasWork => _hasRunningStreams || workers.All.Count > 0;
 
@@ -130,6 +133,8 @@ internal sealed partial class PartitionScheduler(
             worker.Interrupt();
         _stopping.CancelAfter(ShutdownTimeout);
         await WhenIdleAsync();
+        if (Pump is not null)
+            await Pump.DisposeAsync();
         _stopping.Dispose();
         _loads.Dispose();
     }
@@ -140,6 +145,8 @@ internal sealed partial class PartitionScheduler(
     {
         var (streams, time) = (await catalog.StreamsAsync(cancellationToken), services.Time);
         _hasRunningStreams = streams.Any(IsRunning);
+        if (Pump is not null)
+            await Pump.RenewAsync(cancellationToken);
         var freeSince = new Dictionary<StreamPlace, long>();
         foreach (var stream in streams)
         {

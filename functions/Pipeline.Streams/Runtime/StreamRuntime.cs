@@ -18,11 +18,16 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     // Two suspensions of one stream would each wait for the partitions of the other.
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _suspensions = new(StringComparer.Ordinal);
 
-    internal StreamRuntime(StreamCatalog catalog, WorkerServices services, IPartitionOwnership ownership, StreamGenerations generations)
+    internal StreamRuntime(
+        StreamCatalog catalog, WorkerServices services, IPartitionOwnership ownership, StreamGenerations generations,
+        Func<StreamRuntime, HubPump?> pump)
     {
         (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
         Workers = new PartitionWorkers(catalog, services, ownership);
-        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, RestartAsync, RepartitionAsync, ReplayAsync);
+        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, RestartAsync, RepartitionAsync, ReplayAsync)
+        {
+            Pump = pump(this),
+        };
         Timer = new StreamTimer(Scheduler, services.Options, services.Time);
     }
 
@@ -61,6 +66,25 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         if (groups.Count > 0 && others.Count == 0 && Array.TrueForAll(faults, fault => fault is not null))
             ExceptionDispatchInfo.Throw(faults[0]!);
         await Workers.TrimAsync();
+    }
+
+    /// <summary>Has each stream read the messages that a partition of the shuffle hub got while nobody received it.</summary>
+    internal async Task CatchUpShuffleAsync(int partition, CancellationToken ct)
+    {
+        _catalog.Invalidate();
+        foreach (var stream in await _catalog.StreamsAsync(ct))
+        {
+            if (stream.Shuffles.ElementAtOrDefault(partition) is not { } place) continue;
+            try
+            {
+                await DeliverAsync(
+                    stream, place, isAlone: true, (ShuffleProcessor own, bool _) => own.TickAsync(isFirst: true, isBehind: true, ct), ct);
+            }
+            catch (Exception e) when (!ct.IsCancellationRequested)
+            {
+                LogBehind(e, partition, stream.Name);
+            }
+        }
     }
 
     /// <summary>

@@ -70,6 +70,8 @@ public class HostJsonTests
     [Theory]
     [InlineData("Function.StreamTick", false)]
     [InlineData("Function.StreamTick.User", true)]
+    [InlineData("Function.StreamHub1", false)]
+    [InlineData("Function.StreamShuffle.User", true)]
     [InlineData("Function.SampleMetrics", true)]
     public void Logging_EverySecondsTick_IsHeardOfOnlyWhenItFails(string category, bool told)
     {

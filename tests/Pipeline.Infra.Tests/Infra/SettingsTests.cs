@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Azure.Storage.Blobs;
 using Microsoft.Azure.Functions.Worker;
+using Microsoft.Extensions.Configuration;
 using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.Architecture;
@@ -163,6 +164,15 @@ public partial class SettingsTests
         Assert.Equal(readsHubs, !IsOff(deployment, "StreamHub1"));
         Assert.Equal(readsHubs, HubSlots.IsHub(deployment.Settings["PipelineHub1"]));
         Assert.Equal(runsStreams, deployment.Of("Microsoft.EventHub/namespaces").Any());
+    }
+
+    [SkippableFact]
+    public void Streams_WithoutScaleOut_HaveTheirTimerAndNoTrigger()
+    {
+        var deployment = Deployment.Of(new Scenario("one-instance", ("PIPELINE_STREAM_SCALE_OUT", "false")));
+
+        Assert.False(IsOff(deployment, "StreamTick"));
+        Assert.True(HubPump.IsEnabled(new ConfigurationBuilder().AddInMemoryCollection(deployment.Settings!).Build()));
     }
 
     // For any type but a client, the worker downloads the blob before the function runs, and fails if it has been deleted

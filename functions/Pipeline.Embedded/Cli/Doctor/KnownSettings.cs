@@ -11,6 +11,7 @@ internal static class KnownSettings
     [
         "PipelineHub1", "PipelineHub2", "PipelineHub3", "PipelineHub4", "PipelineShuffleHub", "PipelineConsumerGroup", "PipelineReplayGroup",
         "PipelineQueryCache", "PipelineEntraLookupClientId", "PipelineTaskDisk", "PipelineStreamMemory", "PipelineHostMemory",
+        "PipelineStreamScaleOut",
         "PipelineExchange", "PipelineRedisConnection", "PipelineRedisClientId", "PipelineRedisRegion",
         "PipelineUploadHub", "PipelineDefaultRole", "PipelineSignIn", "PipelineEntraRequired", "PipelineWebhookHosts", "PipelineRegion", "PipelineStuckAfter", "PipelineSpillLimit", "PipelineJobRetention", "PipelineResultRetention", "PipelineQuarantineRetention",
         "PipelineCompactionMinFiles", "PipelineCompactionTargetSize", "PipelineCompactionGrace", "PipelineDatasetRetention", "PipelineStreamCommitInterval",
