@@ -117,7 +117,10 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
         var use = new DataUse(owner.By, [.. owner.Inputs, .. owner.Outputs], []);
         // An alert waits for a stream's checkpoints, so their policies are fetched together.
         if (!subject.IsOfJob)
-            await Task.WhenAll(use.Inputs.Union([subject.Name]).Select(name => policies.FindAsync(name, false, cancellationToken).AsTask()));
+        {
+            var names = use.Inputs.Union([subject.Name]);
+            await Task.WhenAll(names.Select(name => policies.FindAsync(name, fresh: false, cancellationToken).AsTask()));
+        }
         var verdict = await judge.JudgeAsync(use, cancellationToken);
         // Where the data has gone with its policy, what was made of it keeps its own.
         if (verdict is { Rule: null, Inherited: null })

@@ -47,7 +47,8 @@ internal sealed class BufferedScan
     public PlanNode Where(string condition)
     {
         List<PlanColumn> columns = [.. Scan.Read.Union([Time, Batch, Sequence, _rowId])];
-        var buffered = new ScanNode(Scan.Table with { Name = HistoryPlan.TableName(Source) }, columns, [_query.Compiler.FromText(condition)]);
+        var buffered =
+            new ScanNode(Scan.Table with { Name = HistoryPlan.TableName(Source) }, columns, [_query.Compiler.FromText(condition)]);
         var plan = StreamShape.Replace(_plan, Scan, buffered);
         return _query.Rules.HasViewWatermark ? PassThrough(plan) : plan;
 

@@ -95,7 +95,8 @@ internal sealed class ViewProcessor(PartitionSession session, WorkerServices ser
         if (_watermarks.Take(table) is not { } next) return false;
         var before = (_intake.Watermark, _upstream?.IsIdle);
         _upstream = next;
-        if (next.Time is { } time) _intake.AdvanceTo(time);
+        // OVER emits the rows at its watermark too, and these may still get peers.
+        if (next.Time is { } time) _intake.AdvanceTo(session.Stream.Query.HasHistory ? time - 1 : time);
         return before != (_intake.Watermark, next.IsIdle);
     }
 

@@ -49,9 +49,17 @@ internal sealed class ViewWatermarks(StreamCatalog catalog, StateStore states, I
             PassesLateEvents = stream.Query.Plan is RowPlan && partitions.All(one => one.State.Upstream?.PassesLateEvents != false),
         };
 
-        long? InColumn(long? emitted) => emitted is { } at && attribute.Kind == TimeAttributeKind.WindowStart
-            ? stream.Query.Window!.OldestOpen(at) : emitted;
+        long? InColumn(long? emitted) => emitted is { } at ? EarliestAfter(at, attribute, stream) : null;
     }
+
+    // The least value that a row can have which is emitted after some event time.
+    private static long EarliestAfter(long emitted, TimeAttribute attribute, ActiveStream stream) => attribute.Kind switch
+    {
+        TimeAttributeKind.WindowStart => stream.Query.Window!.OldestOpen(emitted),
+        TimeAttributeKind.WindowEnd when stream.Query.Window!.Kind != StreamWindowKind.Sliding => emitted + 1,
+        TimeAttributeKind.EventTime when stream is { Query.HasHistory: true, Spec.Rules.HasViewWatermark: true } => emitted + 1,
+        _ => emitted,
+    };
 
     private static long PendingOf(PartitionState state) =>
         state.Outbox.LastOrDefault(entry => entry is { Kind: OutboxKind.Results, Rows: > 0 } && !entry.IsTakenBy(0))?.Commit ?? 0;

@@ -21,7 +21,8 @@ internal sealed class WatermarkReader(PartitionSession session, WorkerServices s
         if (!session.Spec.Rules.HasViewWatermark || (isRecent && !isFlush)) return;
         // A table can be corrected, and an alert cannot.
         var coversAllWindows = isFlush && session.Stream.Compiled.AppendOnlySinks.Count == 0;
-        var watermark = await services.Watermarks.ReadAsync(ViewHub.ViewOf(session.Spec.Hub), session.Spec.EventTime!, coversAllWindows, ct);
+        var view = ViewHub.ViewOf(session.Spec.Hub);
+        var watermark = await services.Watermarks.ReadAsync(view, session.Spec.EventTime!, coversAllWindows, ct);
         _polled = (services.Time.GetTimestamp(), session.State.LastSequence);
         if (_waiting.Count == MaxWaiting) _waiting.RemoveAt(MaxWaiting - 1);
         if (watermark is not null) _waiting.Add(watermark);

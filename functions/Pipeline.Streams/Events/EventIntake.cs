@@ -209,7 +209,7 @@ internal sealed class EventIntake
             return null;
         }
 
-        var isLate = _window is null ? IsLate(time, Horizon) : _window.FirstCompleteAt(time) <= Horizon;
+        var isLate = _window is null ? IsLate(time - 1, Horizon) : _window.FirstCompleteAt(time) <= Horizon;
         Place(row, time);
         return isLate ? time : null;
     }

@@ -100,8 +100,7 @@ internal sealed class StepPlanner(ViewInputPlanner views, PartStore store)
         {
             var step = Reading(whole, subqueries.Extract(body));
             // In a stream of its own, a LIMIT would apply to each window.
-            if (SqlTokens.Contains(step.Query, "LIMIT") || SqlTokens.Contains(step.Query, "OFFSET") || SqlTokens.Contains(step.Query, "FETCH"))
-                continue;
+            if (Array.Exists(["LIMIT", "OFFSET", "FETCH"], keyword => SqlTokens.Contains(step.Query, keyword))) continue;
             var readsEvents = step.Tables.Values.Any(table => parts.GetValueOrDefault(table)?.Stream!.HasEvents() == true);
             var options = new JsonObject(whole.Stream.ReadOptions().Where(option => readsEvents && s_ofEvents.Contains(option.Key))
                 .Select(option => KeyValuePair.Create(option.Key, option.Value?.DeepClone())));

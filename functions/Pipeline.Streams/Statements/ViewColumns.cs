@@ -24,7 +24,7 @@ internal static class ViewColumns
         {
             var read = definition.Stream!.ViewInputs?.FirstOrDefault(input => input.View == view)?.Columns ?? [];
             if (read.Except(ParquetCarrier.WithStoredNames(columns)).FirstOrDefault() is { } column)
-                throw new SpecException("", $"'{reader}' has its column {column.Name} as {column.Type}. Drop that, and create it afterwards.");
+                throw new SpecException("", $"'{reader}' has its column {column.Name} as {column.Type}. Drop that reader first.");
         }
 
         return true;
@@ -34,6 +34,6 @@ internal static class ViewColumns
         && (CommonType.Of(before.Type, wider.Type) == wider.Type || (wider.Type == "DOUBLE" && DuckDbType.Parse(before.Type).IsInteger));
 
     private static SpecException Changed(StreamPart stored) =>
-        new("", $"Its columns are {string.Join(", ", stored.Columns.Select(c => $"{c.Name} {c.Type}"))}. A source can widen them, and a new "
-            + "query of the view can change them by adding columns at the end. Otherwise, drop the view and create it again.");
+        new("", $"Its columns are {string.Join(", ", stored.Columns.Select(c => $"{c.Name} {c.Type}"))}. A source can widen them, and a "
+            + "new query of the view can change them by adding columns at the end. Otherwise, drop the view and create it again.");
 }

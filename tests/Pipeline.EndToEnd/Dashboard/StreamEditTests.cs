@@ -61,7 +61,7 @@ public sealed class StreamEditTests(DashboardSite site)
             create materialized view sold as select shop, sum(n) as n from s group by shop;
             create materialized view bars as select shop, window_start, sum(n) as n from s group by shop, tumble(t, '1 minute');
             create sink high from sold with (alert.name = 'high', alert.when = 'n > 500', alert.once = true)
-            """);
+            """.Split(';'));
         await SendAsync(minute: 0);
         await using var tab = await site.OpenAsync("/streams/sold", app: app);
         await tab.SeesAsync("Live rows");
@@ -83,7 +83,8 @@ public sealed class StreamEditTests(DashboardSite site)
         {
             var time = $"\"t\": \"2026-01-05T08:0{minute}:30Z\"";
             using var posted = await app.PostAsync(
-                $$"""[{"shop": 4711, "n": 321, {{time}}}, {"shop": 4712, "n": 50, {{time}}}]""", "api/hubs/events/events?partitionKey=shop");
+                $$"""[{"shop": 4711, "n": 321, {{time}}}, {"shop": 4712, "n": 50, {{time}}}]""",
+                "api/hubs/events/events?partitionKey=shop");
             posted.EnsureSuccessStatusCode();
             await app.ExecuteAsync("flush");
         }

@@ -18,7 +18,10 @@ public sealed class MemberViewTests
     public async Task Traffic_WithAKillWhileEventsFlow_EqualsItsBatchQueries(bool scalesOut)
     {
         var disabled = s_triggers.Select(trigger => ($"AzureWebJobs.{trigger}.Disabled", "true"));
-        await using var cluster = await EqualMembers.StartAsync(scalesOut ? [] : [("PipelineStreamScaleOut", "false"), .. disabled]);
+        // A cluster has hubs only for its enabled triggers, unless they are declared.
+        var hubs = ((string[])["events", "pipeline-shuffle"]).Select(hub => ($"Pipeline__EventHubs__Hubs__{hub}__Partitions", "2"));
+        await using var cluster = await EqualMembers.StartAsync(
+            scalesOut ? [.. hubs] : [.. hubs, ("PipelineStreamScaleOut", "false"), .. disabled]);
         await cluster.Members[2].Process.KillAsync();
         var script = Sample("traffic.sql").Replace("hub = 'readings'", "hub = 'events'", StringComparison.Ordinal);
         var events = Sample("readings.sql");

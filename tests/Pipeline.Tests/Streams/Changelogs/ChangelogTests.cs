@@ -166,7 +166,8 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
         _app.Hubs.Append("events", 0, """{"k": "a", "n": 10, "t": 1767600000}""");
         await _app.RunAsync(
             Source, Held, Paid(1), "create materialized view total as select sum(n) as n from ticks",
-            "create materialized view top as select max(n) from held", "create materialized view keys as select count(k) from held", "flush");
+            "create materialized view top as select max(n) from held",
+            "create materialized view keys as select count(k) from held", "flush");
         Assert.Contains("'top' has its column n", $"{await new ClusterSession(Cluster).TryAsync(wider)}");
 
         await _app.RunAsync("drop materialized view top", wider);
@@ -195,7 +196,8 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
                 receiver.ShuffleAsync(partition, [_app.Hubs.Log(FakeHubs.Shuffle, partition)[^1]], default)));
 
             var requests = Cluster.Storage.TakeRequests();
-            var alert = requests.Single(request => request.IsChange && request.Path.StartsWith(AlertStore.Container, StringComparison.Ordinal));
+            var alert =
+                requests.Single(request => request.IsChange && request.Path.StartsWith(AlertStore.Container, StringComparison.Ordinal));
             requests.RemoveAll(request => request.Span.End > alert.Span.End);
             output.WriteLine(string.Join('\n', requests));
             sequences.Add(StorageRequest.InSequence(requests));

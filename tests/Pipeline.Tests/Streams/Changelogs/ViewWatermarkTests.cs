@@ -28,6 +28,7 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
             ("longer", Longer),
             ("large", "from bars where n > 8"),
             ("running", "select k, window_start, sum(n) over (partition by k order by window_start) as total from large"),
+            ("market", "select k, window_start, sum(n) over (order by window_start) as total from bars"),
         ];
         var (random, upper) = (new Random(TestTier.Seed(1)), all[..TestTier.Count(2, all.Length)]);
         await _app.RunAsync(Source(options), View("bars", Bars));

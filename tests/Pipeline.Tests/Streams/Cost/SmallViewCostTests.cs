@@ -43,7 +43,8 @@ public sealed class SmallViewCostTests
         double[] hourly = [3600 * 2 * 0.000026, Writes * 0.05 / 1e4, Reads * 0.004 / 1e4, HubEvents * 0.028 / 1e6];
         var month = 34 + hourly.Sum(price => Math.Round(price * HoursPerMonth));
         Assert.InRange(month, 0, 250);
-        Assert.Contains($"| **total** | | **{month}** |", Repository.Read("functions/docs/operate/azure-costs.md"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"| **total** | | **{month}** |", Repository.Read("functions/docs/operate/azure-costs.md"), StringComparison.Ordinal);
 
         static double Hourly(long count) => count * 3600.0 / Seconds;
 
