@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Grid.Limits;
 using Pipeline.Grid.Signing;
+using Pipeline.Grid.Splitting;
 using Pipeline.Grid.Uploads;
 using Pipeline.Grid.Volunteers;
 
@@ -15,6 +16,7 @@ internal static class GridApiServices
         .AddSingleton<ProjectKeyStore>()
         .AddSingleton<VolunteerRegistry>()
         .AddSingleton<ResultUploads>()
+        .AddSingleton<BundledInputs>()
         .AddSingleton<GridGate>()
         .AddSingleton<IVolunteerTokens, VolunteerTokens>();
 }

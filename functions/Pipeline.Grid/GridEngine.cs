@@ -15,6 +15,7 @@ public sealed class GridEngine
 {
     // What one step of the orchestration takes on: lists of numbers that fit into a message of Durable Functions.
     private const int UnitsToValidate = 2_560;
+    private const int PagesPerCommit = 16;
 
     private readonly JobSpecs _specs;
     private readonly IReadOnlyList<IGridApplication> _applications;
@@ -73,8 +74,12 @@ public sealed class GridEngine
         ArgumentNullException.ThrowIfNull(task);
         var application = (await ReadSpecAsync(task.Job.JobId, cancellationToken)).Application;
         var judgements = new List<Judgement>();
-        foreach (var (job, unit, suspects) in (await _shards.ExecuteAsync((t, _, _) => ShardView.ToValidate(t, task), cancellationToken)).SelectMany(u => u))
-            judgements.Add(await _validator.JudgeAsync(application, job, unit, r => suspects.Contains(r.Ordinal), cancellationToken));
+        var waiting = await _shards.ExecuteAsync((t, _, _) => ShardView.ToValidate(t, task), cancellationToken);
+        foreach (var batch in ResultFiles.InBatches(waiting.SelectMany(units => units), one => one.Unit))
+        {
+            judgements.AddRange(await Task.WhenAll(batch.Select(one =>
+                _validator.JudgeAsync(application, one.Job, one.Unit, r => one.Suspects.Contains(r.Ordinal), cancellationToken))));
+        }
         var judged = await _shards.ExecuteAsync((t, shard, shards) => JobCommands.Judge(t, task.Job.JobId, task.Job.Run, [.. judgements.Where(j => j.Unit % shards == shard)]), cancellationToken);
         return judged.Sum();
     }
@@ -113,12 +118,17 @@ public sealed class GridEngine
         while (true)
         {
             var states = await _shards.ExecuteAsync((t, _, _) => JobCommands.Find(t, run.JobId, run.Run) is { } job ? (job.NextPage, t.State.Index.Job(run.JobId)?.Units.Count ?? 0) : (shape.Pages, 0), cancellationToken);
-            var page = states.Min(s => s.Item1);
-            if (page >= shape.Pages || states.Sum(s => s.Item2) >= _settings.LiveUnits)
+            var (first, room) = (states.Min(s => s.Item1), _settings.LiveUnits - states.Sum(s => s.Item2));
+            if (first >= shape.Pages || room <= 0)
                 return;
-            var (files, units) = await _pages.ReadAsync(run, page, cancellationToken);
-            await _shards.ExecuteAsync(
-                (t, shard, shards) => JobCommands.AddUnits(t, run.JobId, run.Run, page, files, [.. units.Where(u => u.Number % shards == shard)]), cancellationToken);
+            var count = Math.Min(shape.Pages - first, Math.Clamp(room / Splitter.UnitsPerPage, 1, PagesPerCommit));
+            var pages = await Task.WhenAll(Enumerable.Range(first, count).Select(page => _pages.ReadAsync(run, page, cancellationToken)));
+            await _shards.ExecuteAsync((t, shard, shards) =>
+            {
+                foreach (var (index, (files, units)) in pages.Index())
+                    JobCommands.AddUnits(t, run.JobId, run.Run, first + index, files, [.. units.Where(u => u.Number % shards == shard)]);
+                return true;
+            }, cancellationToken);
         }
     }
 

@@ -2,9 +2,12 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Azure.Functions.Worker;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 using Pipeline.Grid.Limits;
 using Pipeline.Grid.Scheduling;
+using Pipeline.Grid.Splitting;
+using Pipeline.Grid.Units;
 using Pipeline.Grid.Uploads;
 using Pipeline.Grid.Wire;
 using Pipeline.Storage;
@@ -27,7 +30,14 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
     {
         if (!GridNames.IsInputPath(path) && !GridNames.IsFilePath(path))
             throw new NotFoundException("The path must be inputs/{job}/{unit} or files/{sha256}.");
-        var info = await store.FindAsync(GridFiles.Container, path, cancellationToken) ?? throw new NotFoundException("No such file. Its job may have ended.");
+        if (InputRange.FromPath(path) is var (jobId, range))
+        {
+            using var download = limits.EnterDownload(host.HostId);
+            var bundles = request.HttpContext.RequestServices.GetRequiredService<BundledInputs>();
+            var input = await bundles.FindAsync(jobId, range, cancellationToken) ?? throw NoSuchFile();
+            return new FileContentResult(input, "application/octet-stream") { EnableRangeProcessing = true };
+        }
+        var info = await store.FindAsync(GridFiles.Container, path, cancellationToken) ?? throw NoSuchFile();
         // Given back with the request, also where the answer is never sent.
         request.HttpContext.Response.RegisterForDispose(limits.EnterDownload(host.HostId));
         return new FileStreamResult(new ObjectStream(store, info), "application/octet-stream")
@@ -65,6 +75,8 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
                 "Specify the byte range with Content-Range: bytes FIRST-LAST/TOTAL.");
         return await uploads.PutAsync(host, assignment, sha256, range, request.Body, CancellationToken.None);
     }, CancellationToken.None); // A connection that breaks ends the body; what came of it before is worth keeping.
+
+    private static NotFoundException NoSuchFile() => new("No such file. Its job may have ended.");
 
     private Task<IActionResult> OpenResultAsync(
         HttpRequest request, string id, Func<HostKey, Assignment, string, Task<UploadState>> handler, CancellationToken cancellationToken) => gate.HostAsync(request, async host =>

@@ -12,6 +12,8 @@ internal static class GridFiles
 
     public static string Input(string jobId, string unit) => $"{Inputs(jobId)}{unit}";
 
+    public static string InputBundle(string jobId, string bundle) => $"{Inputs(jobId)}{bundle}.bundle";
+
     public static string Results(string jobId) => $"results/{jobId}/";
 
     public static string Result(ResultId id) => Result(id.JobId, id.ToString());

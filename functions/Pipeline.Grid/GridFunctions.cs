@@ -99,7 +99,10 @@ public sealed class GridFunctions(
         var wait = mayWait ? wish.WaitSeconds : 0;
         var assignments = await scheduler.RequestAsync(host, wish with { WaitSeconds = wait }, cancellationToken);
         var again = assignments.Count > 0 || wait > 0 ? s_soon : limits.AskAgainAfter(await scheduler.HasJobsAsync(host, cancellationToken));
-        return GridGate.Ok(new WorkAnswer(await SignAsync(host, assignments, cancellationToken), again.TotalSeconds, time.GetUtcNow()));
+        return GridGate.Ok(new WorkAnswer(await SignAsync(host, assignments, cancellationToken), again.TotalSeconds, time.GetUtcNow())
+        {
+            MaxInlineResultBytes = scheduler.MaxInlineResultBytes,
+        });
     });
 
     /// <summary>Reports the outcome of tasks.</summary>
@@ -199,7 +202,7 @@ public sealed class GridFunctions(
     private async Task<Dictionary<string, ReportAnswer>> MissingFilesAsync(HostKey host, IReadOnlyList<ResultReport> reports, CancellationToken cancellationToken)
     {
         // All at once: they share the log's next commit.
-        var missing = await Task.WhenAll(reports.Where(report => report.Success).Select(async report =>
+        var missing = await Task.WhenAll(reports.Where(report => report is { Success: true, Content: null }).Select(async report =>
             await scheduler.AssignmentAsync(host, report.ResultId, cancellationToken) is { } assignment && !await uploads.IsThereAsync(assignment, report.ResultBytes, cancellationToken) ? report : null));
         return missing.OfType<ResultReport>().DistinctBy(report => report.ResultId).ToDictionary(
             report => report.ResultId,

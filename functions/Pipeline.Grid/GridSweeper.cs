@@ -34,23 +34,18 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, Validat
     }
 
     /// <summary>Removes the results of units that are settled.</summary>
-    public async Task RemoveResultsAsync(JobRun run, IEnumerable<WorkUnit> units, CancellationToken cancellationToken)
+    public Task RemoveResultsAsync(JobRun run, IEnumerable<WorkUnit> units, CancellationToken cancellationToken)
     {
-        foreach (var unit in units)
-        {
-            foreach (var result in unit.Results.Where(r => r.HostId is not null))
-                await store.DeleteAsync(GridFiles.Container, GridFiles.Result(new ResultId(run.JobId, run.Run, unit.Setup.Number, result.Ordinal)), cancellationToken);
-        }
+        var uploads = units.SelectMany(unit => unit.Results.Where(result => result is { HostId: not null, Content: null })
+            .Select(result => GridFiles.Result(new ResultId(run.JobId, run.Run, unit.Setup.Number, result.Ordinal))));
+        return Concurrent.ForEachAsync(uploads, path => store.DeleteAsync(GridFiles.Container, path, cancellationToken), cancellationToken);
     }
 
     /// <summary>Removes all that a closed job had, and shared files that no open job names.</summary>
     private async Task SweepAsync(string jobId, CancellationToken cancellationToken)
     {
         foreach (var folder in new[] { GridFiles.Inputs(jobId), GridFiles.Results(jobId), GridFiles.Uploads(jobId) })
-        {
-            await foreach (var found in store.ListAsync(GridFiles.Container, folder, cancellationToken))
-                await store.DeleteAsync(GridFiles.Container, found.Path, cancellationToken);
-        }
+            await store.DeleteAllAsync(store.ListAsync(GridFiles.Container, folder, cancellationToken), cancellationToken);
         var named = (await shards.ExecuteAsync((t, _, _) => t.State.Jobs.Rows.SelectMany(j => j.Files).Select(f => f.Path).ToList(), cancellationToken)).SelectMany(f => f).ToHashSet(StringComparer.Ordinal);
         await foreach (var file in store.ListAsync(GridFiles.Container, GridFiles.Shared(""), cancellationToken))
         {

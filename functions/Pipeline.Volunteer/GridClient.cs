@@ -24,6 +24,9 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
 
     public Uri Address => http.BaseAddress!;
 
+    /// <summary>The size up to which the server takes a result in its report; 0 until it has specified one.</summary>
+    public int MaxInlineResultBytes { get; private set; }
+
     /// <summary>A client without a token.</summary>
     public static GridClient Create(Uri url, TimeProvider time)
     {
@@ -44,7 +47,12 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
 
     public Task<ApplicationList> ApplicationsAsync(CancellationToken cancellationToken) => ExchangeAsync(HttpMethod.Get, "api/grid/applications", null, ReadAsync<ApplicationList>, cancellationToken);
 
-    public Task<WorkAnswer> WorkAsync(WorkRequest request, CancellationToken cancellationToken) => PostAsync<WorkRequest, WorkAnswer>("api/grid/work", request, cancellationToken);
+    public async Task<WorkAnswer> WorkAsync(WorkRequest request, CancellationToken cancellationToken)
+    {
+        var response = await PostAsync<WorkRequest, WorkAnswer>("api/grid/work", request, cancellationToken);
+        MaxInlineResultBytes = Math.Min(response.MaxInlineResultBytes, WireChecks.MaxInlineResultBytes);
+        return response;
+    }
 
     public Task<ReportAnswers> ReportAsync(ReportRequest request, CancellationToken cancellationToken) => PostAsync<ReportRequest, ReportAnswers>("api/grid/reports", request, cancellationToken);
 

@@ -34,6 +34,9 @@ internal sealed class HeldTask : IDisposable
 
     public string ResultPath => Path.Combine(Folder, "result");
 
+    /// <summary>The result that its report contains; null if it is uploaded.</summary>
+    public byte[]? InlineResult { get; set; }
+
     /// <summary>How it ended; null while it has not.</summary>
     public TaskOutcome? Outcome { get; private set; }
 

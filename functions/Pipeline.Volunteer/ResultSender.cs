@@ -1,10 +1,14 @@
+using System.Security.Cryptography;
 using Pipeline.Grid.Wire;
 
 namespace Pipeline.Embedded.Volunteer;
 
-/// <summary>Uploads results in parts, each attempt from where the server stands.</summary>
+/// <summary>Uploads results in parts, each attempt from where the server stands. Small ones are left for their reports.</summary>
 internal sealed class ResultSender(GridClient client)
 {
+    /// <summary>So many reports fit into a request even if each contains its result.</summary>
+    public const int MaxReportsPerRequest = 64;
+
     private const int PartBytes = 1 << 20;
 
     /// <summary>Uploads a result, or as much of it as the server wants: what it makes of that, its answer to the report tells.</summary>
@@ -15,6 +19,12 @@ internal sealed class ResultSender(GridClient client)
     {
         var (sha256, length) = (task.Outcome!.ResultSha256!, task.Outcome.ResultBytes);
         var result = await PortableFile.ReadAllBytesAsync(task.ResultPath, cancellationToken);
+        // The server would reject the whole request for one file that the disk has corrupted.
+        if (length > 0 && length <= client.MaxInlineResultBytes && Convert.ToHexStringLower(SHA256.HashData(result)) == sha256)
+        {
+            task.InlineResult = result;
+            return;
+        }
         try
         {
             // A file of one part is as soon sent as asked for.

@@ -263,7 +263,7 @@ internal sealed class VolunteerAgent : IDisposable
         while (await _finished.Reader.WaitToReadAsync(cancellationToken))
         {
             var tasks = new List<HeldTask>();
-            while (tasks.Count < WireChecks.MaxReports && _finished.Reader.TryRead(out var task))
+            while (tasks.Count < ResultSender.MaxReportsPerRequest && _finished.Reader.TryRead(out var task))
                 tasks.Add(task);
             var answers = (await _retry.UntilAnsweredAsync(token => _client.ReportAsync(new ReportRequest([.. tasks.Select(Report)]), token), cancellationToken))
                 .Answers.GroupBy(answer => answer.ResultId).ToDictionary(group => group.Key, group => group.First());
@@ -284,7 +284,10 @@ internal sealed class VolunteerAgent : IDisposable
     {
         var outcome = task.Outcome!;
         return new ResultReport(
-            task.Id, outcome.Success, outcome.Error, outcome.CpuSeconds, outcome.ElapsedSeconds, ClaimedCredit(task.Assignment), outcome.ResultSha256, outcome.ResultBytes);
+            task.Id, outcome.Success, outcome.Error, outcome.CpuSeconds, outcome.ElapsedSeconds, ClaimedCredit(task.Assignment), outcome.ResultSha256, outcome.ResultBytes)
+        {
+            Content = task.InlineResult,
+        };
     }
 
     // 200 for a day of 10^9 operations a second, as volunteers are used to.

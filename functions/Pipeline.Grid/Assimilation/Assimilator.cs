@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Pipeline.Grid.Applications;
 using Pipeline.Grid.Splitting;
@@ -53,9 +54,8 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
         {
             try
             {
-                foreach (var unit in units)
+                await foreach (var (unit, table) in ReadAllAsync(application, job, units, cancellationToken))
                 {
-                    var table = await ReadAsync(application, job, unit, cancellationToken);
                     file ??= await ResultFile.CreateAsync(content, table.Fields, cancellationToken);
                     file.Add(unit.Setup.Name, table.Rows);
                     rows += table.Rows.Count;
@@ -82,6 +82,16 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
             // Another instance has written the same rows, and may be reading them.
         }
         return report;
+    }
+
+    private async IAsyncEnumerable<(WorkUnit Unit, ResultTable Table)> ReadAllAsync(
+        IGridApplication application, JobRow job, List<WorkUnit> units, [EnumeratorCancellation] CancellationToken ct)
+    {
+        foreach (var batch in ResultFiles.InBatches(units, unit => unit))
+        {
+            foreach (var read in batch.Zip(await Task.WhenAll(batch.Select(unit => ReadAsync(application, job, unit, ct)))))
+                yield return read;
+        }
     }
 
     // The canonical result, or where its file is no longer what was validated, one that was found to agree with it.

@@ -13,7 +13,7 @@ internal static class Assignments
         unit.JobId,
         unit.Setup.Name,
         job.Setup.Application,
-        GridFiles.Input(unit.JobId, unit.Setup.Name),
+        unit.Setup.Bundled?.ToPath(unit.JobId) ?? GridFiles.Input(unit.JobId, unit.Setup.Name),
         unit.Setup.InputSha256,
         [.. unit.Setup.Files.Select(f => job.Files[f])],
         deadline,

@@ -1,4 +1,5 @@
 using Pipeline.Grid.State;
+using Pipeline.Grid.Wire;
 
 namespace Pipeline.Grid.Scheduling;
 
@@ -8,6 +9,8 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
     private static readonly TimeSpan Active = TimeSpan.FromDays(1);
 
     private readonly HostCommands _hosts = new(new Dispatcher(settings));
+
+    public int MaxInlineResultBytes => WireChecks.MaxInlineResultBytes;
 
     public async Task<IReadOnlyList<Assignment>> RequestAsync(HostKey host, WorkRequest request, CancellationToken ct)
     {

@@ -7,6 +7,9 @@ namespace Pipeline.Grid.Scheduling;
 /// <remarks>A host's id is unique over all volunteers. Methods throw <see cref="GridRefusedException"/> for what a caller did wrong.</remarks>
 public interface IGridScheduler
 {
+    /// <summary>The size up to which it stores the <see cref="ResultReport.Content"/> of a report; 0 if it stores none.</summary>
+    int MaxInlineResultBytes => 0;
+
     /// <summary>Hands out work. What the host still runs is not given again; what it has lost is.</summary>
     /// <param name="host">The host.</param>
     /// <param name="request">What it can do and wants.</param>
@@ -17,7 +20,7 @@ public interface IGridScheduler
     /// <summary>Whether there are jobs that may have work for the host at some time.</summary>
     Task<bool> HasJobsAsync(HostKey host, CancellationToken ct);
 
-    /// <summary>Takes what became of results. A result's file was uploaded before. A report may be sent again: it changes nothing then.</summary>
+    /// <summary>Takes what became of results. A result is in its report, or was uploaded before. A report may be sent again: it changes nothing then.</summary>
     /// <returns>An answer for each report, in their order; none is thrown for a single bad report.</returns>
     Task<IReadOnlyList<ReportAnswer>> ReportAsync(HostKey host, IReadOnlyList<ResultReport> reports, CancellationToken ct);
 

@@ -42,7 +42,7 @@ internal static class ReportCommand
         transaction.Emit(new ResultReported(
             id.JobId, id.Unit, id.Ordinal, success, report.CpuSeconds, report.ElapsedSeconds, Credit.Claim(report.ClaimedCredit),
             success ? report.ResultSha256 : null, success ? report.ResultBytes : 0, transaction.Now,
-            report.Error is { Length: > MostWords } ? report.Error[..MostWords] : report.Error));
+            report.Error is { Length: > MostWords } ? report.Error[..MostWords] : report.Error, success ? report.Content : null));
         KeepSceptical(transaction, job, unit.Key, key.HostId);
         transaction.Settle(unit.Key);
         return success || !report.Success

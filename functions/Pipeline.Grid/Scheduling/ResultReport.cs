@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Grid.Scheduling;
 
 /// <summary>The outcome of a task on its host.</summary>
@@ -17,4 +19,9 @@ public sealed record ResultReport(
     double ElapsedSeconds,
     double ClaimedCredit,
     string? ResultSha256,
-    long ResultBytes);
+    long ResultBytes)
+{
+    /// <summary>The result itself, instead of an upload, if it is within <c>maxInlineResultBytes</c> of the work response.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public byte[]? Content { get; init; }
+}

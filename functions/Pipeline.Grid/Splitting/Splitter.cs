@@ -16,7 +16,7 @@ internal sealed class Splitter(IObjectStore store, UnitPages pages)
     /// <summary>The most units of a job.</summary>
     public const int MaxUnits = 1_000_000;
 
-    private const int UnitsPerPage = 250;
+    public const int UnitsPerPage = 250;
     private const int WritesAtOnce = 16;
     private const long MaxInputBytes = 64L << 20;
 
@@ -29,29 +29,31 @@ internal sealed class Splitter(IObjectStore store, UnitPages pages)
     /// <exception cref="InvalidDataException">The input is not what the application reads.</exception>
     public async Task<GridShape> SplitAsync(JobRun run, GridSpec spec, CancellationToken cancellationToken)
     {
-        var (files, setups, count, page) = (new SharedFiles(store), new List<UnitSetup>(), 0, 0);
-        await Parallel.ForEachAsync(SetUpAllAsync(), new ParallelOptions { MaxDegreeOfParallelism = WritesAtOnce, CancellationToken = cancellationToken }, async (draft, token) =>
-            await store.WriteAsync(GridFiles.Container, GridFiles.Input(run.JobId, draft.Name), new MemoryStream(draft.Input.ToArray()), WriteCondition.None, token));
+        var (files, builder, count, page) = (new SharedFiles(store), new PageBuilder(run.JobId), 0, 0);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = WritesAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(SetUpAllAsync().OfType<InputFile>(), options, async (file, token) =>
+            await store.WriteAsync(GridFiles.Container, file.Path, new MemoryStream(file.Content), WriteCondition.None, token));
         return count > 0 ? new GridShape(count, page) : throw new InvalidDataException("The input is empty: there are no work units.");
 
         // One after the other, as the writing of inputs asks for more: what is in memory is bounded by the writes at once.
-        async IAsyncEnumerable<UnitDraft> SetUpAllAsync()
+        async IAsyncEnumerable<InputFile?> SetUpAllAsync()
         {
             await foreach (var draft in DraftsAsync(spec, cancellationToken))
             {
-                setups.Add(await SetUpAsync(draft, count++, spec.Bounds, files, cancellationToken));
-                yield return draft;
-                if (setups.Count == UnitsPerPage)
-                    await WritePageAsync();
+                yield return builder.Add(await SetUpAsync(draft, count++, spec.Bounds, files, cancellationToken), draft.Input);
+                if (builder.Units.Count == UnitsPerPage)
+                    yield return await WritePageAsync();
             }
-            if (setups.Count > 0)
-                await WritePageAsync();
+            if (builder.Units.Count > 0)
+                yield return await WritePageAsync();
         }
 
-        async Task WritePageAsync()
+        async Task<InputFile?> WritePageAsync()
         {
-            await pages.WriteAsync(run, page++, new UnitPage([.. files.All], setups), cancellationToken);
-            setups = [];
+            var lastBundle = builder.FinishBundle();
+            await pages.WriteAsync(run, page++, new UnitPage([.. files.All], builder.Units), cancellationToken);
+            builder = new PageBuilder(run.JobId);
+            return lastBundle;
         }
     }
 

@@ -46,7 +46,8 @@ internal sealed record UnitReplicated(string JobId, int Unit) : GridEvent;
 internal sealed record ResultSent(string JobId, int Unit, int Ordinal, string HostId, DateTimeOffset At, DateTimeOffset Deadline) : GridEvent;
 
 internal sealed record ResultReported(
-    string JobId, int Unit, int Ordinal, bool Success, double CpuSeconds, double ElapsedSeconds, long Claim, string? Sha256, long Bytes, DateTimeOffset At, string? Error = null) : GridEvent;
+    string JobId, int Unit, int Ordinal, bool Success, double CpuSeconds, double ElapsedSeconds, long Claim, string? Sha256, long Bytes, DateTimeOffset At,
+    string? Error = null, byte[]? Content = null) : GridEvent;
 
 /// <summary>A result that is over without a report.</summary>
 internal sealed record ResultEnded(string JobId, int Unit, int Ordinal, ResultOutcome Outcome) : GridEvent;

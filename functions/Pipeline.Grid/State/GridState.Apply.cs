@@ -100,6 +100,7 @@ internal sealed partial class GridState
             Claim = e.Claim,
             Sha256 = e.Sha256,
             Bytes = e.Bytes,
+            Content = e.Content,
             Error = e.Error,
         }));
         var host = Host(result.HostId!) with { LastContactAt = e.At };

@@ -18,6 +18,9 @@ internal sealed record UnitResult(int Ordinal)
     public string? Sha256 { get; init; }
     public long Bytes { get; init; }
 
+    /// <summary>The result, if it came in its report and so has no file.</summary>
+    public byte[]? Content { get; init; }
+
     /// <summary>Why it failed, in the host's words.</summary>
     public string? Error { get; init; }
 

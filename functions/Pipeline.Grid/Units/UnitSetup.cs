@@ -8,4 +8,8 @@ namespace Pipeline.Grid.Units;
 /// <param name="Flops">Operations that it takes, estimated.</param>
 /// <param name="MemoryBytes">Memory that it takes at most.</param>
 /// <param name="DiskBytes">Disk space that it takes at most.</param>
-internal sealed record UnitSetup(int Number, string Name, string InputSha256, IReadOnlyList<int> Files, double Flops, long MemoryBytes, long DiskBytes);
+internal sealed record UnitSetup(int Number, string Name, string InputSha256, IReadOnlyList<int> Files, double Flops, long MemoryBytes, long DiskBytes)
+{
+    /// <summary>Where its input is, if that is too small for a file of its own.</summary>
+    public InputRange? Bundled { get; init; }
+}

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using Pipeline.Grid.Scheduling;
 
 namespace Pipeline.Grid.Wire;
@@ -14,6 +15,9 @@ public static class WireChecks
 
     /// <summary>The longest wait for work, in seconds.</summary>
     public const double MaxWaitSeconds = 30;
+
+    /// <summary>The size of a result within its report. Every instance has it in memory until its unit is assimilated.</summary>
+    internal const int MaxInlineResultBytes = 4_096;
 
     private const int MaxApplications = 64;
     private const int MaxNamed = 1_000;
@@ -106,6 +110,18 @@ public static class WireChecks
             faults.Sha256(pointer + "/resultSha256", report.ResultSha256);
         else if (report.ResultSha256 is not null)
             faults.Add(pointer + "/resultSha256", "Must be null: a failed result has no file.");
+        if (report.Content is { } content && ContentError(report, content) is { } error)
+            faults.Add(pointer + "/content", error);
+    }
+
+    private static string? ContentError(ResultReport report, byte[] content)
+    {
+        if (!report.Success)
+            return "Must be null: a failed result has no content.";
+        if (content.Length > MaxInlineResultBytes)
+            return $"It has {content.Length} bytes; at most {MaxInlineResultBytes} are allowed. Upload the result instead.";
+        var matches = content.Length == report.ResultBytes && Convert.ToHexStringLower(SHA256.HashData(content)) == report.ResultSha256;
+        return matches ? null : "It does not match resultBytes and resultSha256.";
     }
 
     private sealed class Faults

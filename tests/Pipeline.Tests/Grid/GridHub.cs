@@ -8,6 +8,8 @@ using Moq;
 using Pipeline.Grid;
 using Pipeline.Grid.Applications;
 using Pipeline.Grid.Scheduling;
+using Pipeline.Grid.Splitting;
+using Pipeline.Grid.Units;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
@@ -90,7 +92,8 @@ internal sealed class GridHub : IAsyncDisposable
         await Scheduler.RegisterHostAsync(host, GridRuns.Facts, CancellationToken.None);
         foreach (var work in await Scheduler.RequestAsync(host, GridRuns.Ask(tasks), CancellationToken.None))
         {
-            var input = await Store.ReadAllAsync("grid", work.InputPath, CancellationToken.None);
+            var (jobId, range) = InputRange.FromPath(work.InputPath)!.Value;
+            var input = (await Service<BundledInputs>().FindAsync(jobId, range, CancellationToken.None))!;
             if (make(int.Parse(Encoding.ASCII.GetString(input), System.Globalization.CultureInfo.InvariantCulture)) is not { } result)
                 continue;
             await Store.WriteAsync("grid", $"results/{work.JobId}/{work.ResultId}", new MemoryStream(result), WriteCondition.None, CancellationToken.None);

@@ -6,7 +6,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Grid;
 
 /// <summary>The smallest application: a unit's result is its number's square.</summary>
-internal sealed class SquareApplication(Action? made = null) : IGridApplication, IResultValidator
+internal sealed class SquareApplication(Action? made = null, int inputBytes = 0) : IGridApplication, IResultValidator
 {
     public string Name => "square";
 
@@ -30,7 +30,7 @@ internal sealed class SquareApplication(Action? made = null) : IGridApplication,
         {
             ct.ThrowIfCancellationRequested();
             made?.Invoke();
-            yield return new UnitDraft($"u{n}", Encoding.ASCII.GetBytes($"{n}"), files, 1e6, 1 << 20, 1 << 20);
+            yield return new UnitDraft($"u{n}", Encoding.ASCII.GetBytes($"{n}".PadLeft(inputBytes)), files, 1e6, 1 << 20, 1 << 20);
         }
     }
 

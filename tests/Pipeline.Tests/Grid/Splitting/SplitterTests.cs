@@ -2,6 +2,7 @@ using System.Text;
 using Pipeline.Grid;
 using Pipeline.Grid.Spec;
 using Pipeline.Grid.Splitting;
+using Pipeline.Grid.Units;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
@@ -41,6 +42,26 @@ public sealed class SplitterTests
         Assert.Equal(Enumerable.Range(0, 600), numbers);
     }
 
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(10_000, 4)]
+    public async Task Split_SmallInputs_AreBundledAndReadByTheirPaths(int inputBytes, int bundles)
+    {
+        var pages = new UnitPages(_store);
+        using var inputs = new BundledInputs(_store);
+
+        await new Splitter(_store, pages).SplitAsync(Run, Spec(300, null, inputBytes), default);
+
+        Assert.Equal(bundles, ((MemoryStore)_store.Inner).Paths("grid").Count);
+        foreach (var unit in (await pages.ReadAsync(Run, 0, default)).Units.Concat((await pages.ReadAsync(Run, 1, default)).Units))
+        {
+            var (job, range) = InputRange.FromPath(unit.Bundled!.ToPath("job"))!.Value;
+            Assert.Equal($"{unit.Number}".PadLeft(inputBytes), Encoding.ASCII.GetString((await inputs.FindAsync(job, range, default))!));
+            Assert.Null(await inputs.FindAsync(job, range with { Offset = int.MaxValue }, default));
+            Assert.Null(await inputs.FindAsync(job, range with { Length = int.MaxValue }, default));
+        }
+    }
+
     [Fact]
     public async Task Share_FileThatChangesWhileItIsCopied_IsRefusedAndNothingIsNamedWrongly()
     {
@@ -63,9 +84,9 @@ public sealed class SplitterTests
     private Task WriteAsync(string text) =>
         _store.Inner.WriteAsync(DatasetFolders.Container, "genomes/one.fasta", new MemoryStream(Encoding.ASCII.GetBytes(text)), WriteCondition.None, default);
 
-    private static GridSpec Spec(int units, Action made)
+    private static GridSpec Spec(int units, Action? made, int inputBytes = PageBuilder.MaxBundledInputBytes + 1)
     {
         var spec = $$"""{ "kind": "grid", "name": "n", "application": "square", "parameters": { "count": {{units}} } }""";
-        return GridSpec.Read(JobSpec.Parse(Encoding.UTF8.GetBytes(spec), ["grid"]), [new SquareApplication(made)]);
+        return GridSpec.Read(JobSpec.Parse(Encoding.UTF8.GetBytes(spec), ["grid"]), [new SquareApplication(made, inputBytes)]);
     }
 }

@@ -1,0 +1,31 @@
+using Microsoft.Extensions.Caching.Memory;
+using Pipeline.Grid.Units;
+using Pipeline.Storage;
+
+namespace Pipeline.Grid.Splitting;
+
+/// <summary>Reads small inputs from their bundles. Units are sent in order, so one read of a bundle serves many downloads.</summary>
+internal sealed class BundledInputs(IObjectStore store) : IDisposable
+{
+    private const long MaxCachedBytes = 32 << 20;
+
+    // Short, as it also limits how long the inputs of a closed job can be downloaded.
+    private static readonly TimeSpan s_lifetime = TimeSpan.FromMinutes(1);
+
+    private readonly MemoryCache _cache = new(new MemoryCacheOptions { SizeLimit = MaxCachedBytes });
+
+    /// <returns>Null if there is no such bundle, or the range is outside it.</returns>
+    public async Task<byte[]?> FindAsync(string jobId, InputRange range, CancellationToken ct)
+    {
+        var path = GridFiles.InputBundle(jobId, range.Bundle);
+        if ((_cache.Get<byte[]>(path) ?? await LoadAsync(path, ct)) is not { } bundle) return null;
+        return range.Length <= bundle.Length - range.Offset ? bundle.AsSpan(range.Offset, range.Length).ToArray() : null;
+    }
+
+    public void Dispose() => _cache.Dispose();
+
+    private async Task<byte[]?> LoadAsync(string path, CancellationToken ct) =>
+        await store.TryReadAllAsync(GridFiles.Container, path, ct) is { } bundle
+            ? _cache.Set(path, bundle, new MemoryCacheEntryOptions { Size = bundle.Length, AbsoluteExpirationRelativeToNow = s_lifetime })
+            : null;
+}

@@ -1,0 +1,53 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Grid;
+using Pipeline.Grid.Applications;
+using Pipeline.Grid.Limits;
+using Pipeline.Grid.Scheduling;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Grid.Scale;
+
+/// <summary>A test cluster that runs jobs of squares with a quorum of two. It has no rate limits: all volunteers share an address.</summary>
+internal sealed class GridCluster(TestCluster cluster) : IAsyncDisposable
+{
+    private static readonly GridLimitSettings s_limits = new(1e6, 1e6, 1e6, 10_000, 0, 10_000, 1_000, BehindAzure: false);
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+
+    public TestCluster Cluster => cluster;
+
+    public SimulatedStorage Storage => cluster.Storage;
+
+    public static async Task<GridCluster> StartAsync(int instances, int seed = 2) =>
+        new(await TestCluster.StartAsync(seed, instances, configure: services => services
+            .AddSingleton<IGridApplication>(new SquareApplication())
+            .AddSingleton(new GridSettings(DailyResults: 1_000_000))
+            .AddSingleton(provider => new GridLimits(s_limits, provider.GetRequiredService<TimeProvider>()))));
+
+    public Task<HostResponse> TrySubmitAsync(string id, int units, string fields) => cluster.AnyHost().SendAsync(
+        HttpMethod.Post, "jobs", $$"""
+        { "kind": "grid", "id": "{{id}}", "name": "squares", "application": "square", "parameters": { "count": {{units}} },
+          "adaptive": false {{fields}} }
+        """);
+
+    /// <summary>Submits a job, and waits until its units can be sent.</summary>
+    public async Task<HostResponse> SubmitAsync(string id, int units, string fields = "")
+    {
+        var accepted = await TrySubmitAsync(id, units, fields);
+        Assert.True(accepted.Status == HttpStatusCode.Accepted, accepted.Body);
+        await Poll.UntilAsync(() => cluster.GetJobAsync(id), job => job.Progress?.TasksTotal == units);
+        return accepted;
+    }
+
+    public Task<GridStatistics> StatisticsAsync() => cluster.AnyHost().Get<IGridScheduler>().StatisticsAsync(null, default);
+
+    /// <summary>Registers volunteers. Each of their requests goes to the given instance, or else to a random one.</summary>
+    public Task<SimulatedVolunteer[]> JoinAsync(int count, ClusterHost? instance = null) => Concurrent.SelectAsync(
+        [.. Enumerable.Range(0, count)], _ => SimulatedVolunteer.JoinAsync(_http, () => instance ?? cluster.AnyHost()), default);
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        await cluster.DisposeAsync();
+    }
+}
