@@ -27,13 +27,14 @@ public sealed class GridEngine
     private readonly UnitValidator _validator;
     private readonly Assimilator _assimilator;
     private readonly GridSweeper _sweeper;
+    private readonly OutputTable _table;
 
     internal GridEngine(
         JobSpecs specs, IEnumerable<IGridApplication> applications, GridShards shards, GridSettings settings, GridWakeups wakeups,
-        Splitter splitter, UnitPages pages, UnitValidator validator, Assimilator assimilator, GridSweeper sweeper)
+        Splitter splitter, UnitPages pages, UnitValidator validator, Assimilator assimilator, GridSweeper sweeper, OutputTable table)
     {
         (_specs, _applications, _shards, _settings, _wakeups) = (specs, [.. applications], shards, settings, wakeups);
-        (_splitter, _pages, _validator, _assimilator, _sweeper) = (splitter, pages, validator, assimilator, sweeper);
+        (_splitter, _pages, _validator, _assimilator, _sweeper, _table) = (splitter, pages, validator, assimilator, sweeper, table);
     }
 
     /// <summary>Opens the job and splits its input into work units.</summary>
@@ -42,7 +43,8 @@ public sealed class GridEngine
         var spec = await _splitter.ChooseVersionAsync(await ReadSpecAsync(run.JobId, cancellationToken), cancellationToken);
         var setup = new JobSetup(run.JobId, run.Run, spec.Project, new ApplicationVersion(spec.Application.Name, spec.Application.Version), spec.Policy, spec.Priority, spec.Seed ?? BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))));
         await _shards.ExecuteAsync((t, _, _) => JobCommands.OpenJob(t, setup), cancellationToken);
-        return await _splitter.SplitAsync(run, spec, cancellationToken) with { MaxFailedUnits = spec.MaxFailedUnits };
+        var shape = await _splitter.SplitAsync(run, spec, cancellationToken);
+        return shape with { MaxFailedUnits = spec.MaxFailedUnits, Table = spec.Output?.Name };
     }
 
     /// <summary>Ends results whose deadline has passed, registers the next units, and tells what is to be done.</summary>
@@ -59,12 +61,18 @@ public sealed class GridEngine
         var ready = views.SelectMany(v => v!.Ready).Order().ToList();
         // Full parts, and what is left when all units have been decided. What waits for its part takes the place of units that could be sent:
         // never more than half of all.
-        var isLast = tally.Assimilated + ready.Count == shape.Units || tally.Failed > shape.MaxFailedUnits;
-        var assimilate = ready.Count >= Math.Min(_settings.UnitsPerFile, Math.Max(1, _settings.LiveUnits / 2)) || isLast ? ready.Take(_settings.UnitsPerFile).ToList() : [];
+        var hasFailed = tally.Failed > shape.MaxFailedUnits;
+        var isLast = tally.Assimilated + ready.Count == shape.Units || hasFailed;
+        var isFull = ready.Count >= Math.Min(_settings.UnitsPerFile, Math.Max(1, _settings.LiveUnits / 2));
+        var isDue = shape.Table is not null && views.Any(v => v!.Ready.Count > 0 && v.SinceLastPart >= OutputTable.CommitInterval);
+        var assimilate = isFull || isLast || isDue ? ready.Take(_settings.UnitsPerFile).ToList() : [];
         var validate = views.SelectMany(v => v!.Validate).Order().Take(UnitsToValidate).ToList();
         var standstill = tally.InProgress + validate.Count + assimilate.Count == 0 ? views.Select(v => v!.Standstill).FirstOrDefault(reason => reason is not null) : null;
         standstill ??= views.Select(v => v!.Awaited).FirstOrDefault(awaited => awaited is not null);
-        return new GridStep(tally, validate, assimilate, tally.Assimilated == shape.Units, views.Min(v => v!.NextDeadline), Standstill: standstill);
+        var isFinished = tally.Assimilated == shape.Units;
+        if (isFinished && !hasFailed && tally.Done > 0 && shape.Table is { } table)
+            await _table.MarkCompleteAsync(table, cancellationToken);
+        return new GridStep(tally, validate, assimilate, isFinished, views.Min(v => v!.NextDeadline), Standstill: standstill);
     }
 
     /// <summary>Compares results and finds canonical ones.</summary>
@@ -88,10 +96,12 @@ public sealed class GridEngine
     public async Task<PartReport> AssimilateAsync(GridUnits task, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(task);
-        var application = (await ReadSpecAsync(task.Job.JobId, cancellationToken)).Application;
+        var spec = await ReadSpecAsync(task.Job.JobId, cancellationToken);
         var found = await _shards.ExecuteAsync((t, _, _) => ShardView.ToAssimilate(t, task), cancellationToken);
         var units = found.SelectMany(f => f.Units).ToList();
-        var report = await _assimilator.WriteAsync(task.Job, task.Part, application, found[0].Job, units, cancellationToken);
+        var report = await _assimilator.WriteAsync(task.Job, task.Part, spec.Application, found[0].Job, units, cancellationToken);
+        if (spec.Output is not null)
+            await _table.AddAsync(task.Job, spec, task.Part, report, cancellationToken);
         await _shards.ExecuteAsync(
             (t, shard, shards) => JobCommands.Assimilated(t, task.Job.JobId, task.Job.Run, [.. task.Units.Where(u => u % shards == shard)]), cancellationToken);
         var kept = (await _shards.ExecuteAsync((t, _, _) => ShardView.ToAssimilate(t, task), cancellationToken)).SelectMany(f => f.Units).Select(u => u.Setup.Number).ToHashSet();
@@ -108,6 +118,9 @@ public sealed class GridEngine
 
     /// <summary>The fields of the specs of grid jobs.</summary>
     internal SpecTable Fields => GridSpec.TableOf(_applications);
+
+    internal Task CheckOutputAsync(GridSpec spec, CancellationToken ct) =>
+        spec.Output is { } output ? _table.CheckAsync(output, ct) : Task.CompletedTask;
 
     internal GridSpec Read(JobSpec spec) => spec.Once(s => GridSpec.Read(s, _applications));
 

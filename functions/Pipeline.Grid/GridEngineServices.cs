@@ -28,6 +28,7 @@ internal static class GridEngineServices
         .AddSingleton<ResultFiles>()
         .AddSingleton<UnitValidator>()
         .AddSingleton<Assimilator>()
+        .AddSingleton<OutputTable>()
         .AddSingleton<ValidatedResults>()
         .AddSingleton<IPartialResults>(provider => provider.GetRequiredService<ValidatedResults>())
         .AddSingleton<GridSweeper>()
@@ -42,7 +43,8 @@ internal static class GridEngineServices
             provider.GetRequiredService<UnitPages>(),
             provider.GetRequiredService<UnitValidator>(),
             provider.GetRequiredService<Assimilator>(),
-            provider.GetRequiredService<GridSweeper>()))
+            provider.GetRequiredService<GridSweeper>(),
+            provider.GetRequiredService<OutputTable>()))
         .AddSingleton<INamedFileFormat, ModuleFile>()
         .AddGridApi();
 }

@@ -43,11 +43,7 @@ public sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKin
     public DataUse Use(JobSpec spec, string by)
     {
         var read = engine.Read(spec);
-        IEnumerable<string> files = [.. read.Application.FilesOf(read.Source), .. read.Source.File is { } file ? [file] : Array.Empty<string>()];
-        var datasets = files.Where(f => f.Contains('/', StringComparison.Ordinal)).Select(f => f[..f.IndexOf('/', StringComparison.Ordinal)]);
-        if (read.Source.Dataset is { } dataset)
-            datasets = datasets.Append(dataset);
-        return new DataUse(by, [.. datasets.Distinct(StringComparer.Ordinal).Select(DataUse.Dataset)], [])
+        return new DataUse(by, read.Inputs(), read.Output is { } output ? [DataUse.Dataset(output.Name)] : [])
         {
             LeavesBy = ["volunteers, whose computers may be anywhere"],
             IsPublic = true,
@@ -73,6 +69,7 @@ public sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKin
             throw new SpecException("/input/file", $"There is no file '{file}' in the container '{DatasetFolders.Container}'. Upload it first.");
         if (read.Source.Dataset is { } dataset && !(await RelationProbe.ReadAsync(store, dataset, cancellationToken)).HasObjects)
             throw new SpecException("/input/dataset", $"There is no dataset '{dataset}'. Upload it first.");
+        await engine.CheckOutputAsync(read, cancellationToken);
         return read;
     }
 

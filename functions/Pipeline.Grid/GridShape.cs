@@ -12,4 +12,8 @@ public sealed record GridShape(int Units, int Pages, JobError? Error = null)
     /// <summary>How many units may fail before the job does; null for all but one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? MaxFailedUnits { get; init; }
+
+    /// <summary>The table that gets the validated rows; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Table { get; init; }
 }

@@ -11,6 +11,9 @@ internal sealed record ShardView(Tally Tally, IReadOnlyList<int> Validate, IRead
     /// <summary>The host and deadline that the job waits for, once all units have been sent.</summary>
     public string? Awaited { get; init; }
 
+    /// <summary>The time since a part last took units of this shard.</summary>
+    public TimeSpan SinceLastPart { get; init; }
+
     /// <returns>Null where the job is not open.</returns>
     public static ShardView? Of(GridTransaction transaction, JobRun run)
     {
@@ -22,6 +25,7 @@ internal sealed record ShardView(Tally Tally, IReadOnlyList<int> Validate, IRead
         return new ShardView(transaction.State.TallyOf(job), validate, [.. index.AwaitingAssimilation], index.Deadlines.Count == 0 ? null : index.Deadlines.Min.At, Scheduling.Standstill.Reason(transaction.State, job, transaction.Now))
         {
             Awaited = Stragglers.Awaited(transaction.State, job),
+            SinceLastPart = transaction.Now - job.AssimilatedAt,
         };
     }
 

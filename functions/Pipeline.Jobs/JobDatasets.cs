@@ -70,6 +70,7 @@ internal sealed class JobDatasets(IObjectStore store, DatasetCatalog catalog, Ta
         bool Knows(DeltaSnapshot? table) => table is not null && table.Files.Keys.Concat(table.Removed.Keys).Any(key => IsOwn(key.Path));
     }
 
-    private static SpecException Occupied(DatasetTarget target) => new($"/{target.Section}/dataset",
+    /// <summary>The error for a dataset that has rows although the mode is <c>fail</c>.</summary>
+    public static SpecException Occupied(DatasetTarget target) => new($"/{target.Section}/dataset",
         $"The dataset '{target.Name}' already has data. Choose another name, or set {target.Section}.mode to 'append' or 'replace'.");
 }

@@ -17,7 +17,7 @@ namespace Pipeline.Grid.Assimilation;
 /// volunteers sent, the file is written for good and a manifest lists all files. The first manifest of a run counts.
 /// </remarks>
 internal sealed class ValidatedResults(
-    IObjectStore store, GridShards shards, UnitPages pages, Assimilator assimilator, JobSpecs specs,
+    IObjectStore store, GridShards shards, UnitPages pages, Assimilator assimilator, OutputTable table, JobSpecs specs,
     IEnumerable<IGridApplication> applications, TimeProvider time, ILogger<ValidatedResults> logger) : IPartialResults
 {
     private const int MaxAttempts = 3;
@@ -95,13 +95,15 @@ internal sealed class ValidatedResults(
         // A unit stops waiting only after its part is written. So in this order none is missed, but one may be in both.
         var views = await shards.ExecuteAsync((transaction, _, _) => ShardView.Validated(transaction, jobId), ct);
         if (views[0].Job is not { } job || views.Any(view => view.Job?.Setup.Run != job.Setup.Run)) return null;
-        var parts = await pages.ReadPartsAsync(new JobRun(jobId, job.Setup.Run), ct);
+        var run = new JobRun(jobId, job.Setup.Run);
+        var parts = await pages.ReadPartsAsync(run, ct);
         var waiting = views.SelectMany(view => view.Units).ExceptBy(parts.SelectMany(part => part.Units ?? []), unit => unit.Setup.Number)
             .OrderBy(unit => unit.Setup.Number).ToList();
         string? warning = null;
+        PartReport? rest = null;
         try
         {
-            if (waiting.Count > 0) parts.Add(await WriteWaitingAsync(job, waiting, isFinal, ct));
+            if (waiting.Count > 0) rest = await WriteWaitingAsync(job, waiting, isFinal, ct);
         }
         catch (InvalidDataException) when (attempt < MaxAttempts)
         {
@@ -114,8 +116,27 @@ internal sealed class ValidatedResults(
             logger.LogWarning("Job '{Job}': {Warning}", jobId, warning);
         }
 
-        return new Manifest(job.Setup.Run, OutputOf(parts, warning));
+        try
+        {
+            if (isFinal && !await TryFinishTableAsync(run, parts, rest, ct))
+            {
+                return attempt < MaxAttempts ? await CollectAsync(jobId, isFinal, ct, attempt + 1)
+                    : throw new StorageException($"Job '{jobId}' is still writing its table. Try again.") { MayHeal = true };
+            }
+        }
+        catch (Exception e) when (GridFaults.Describe(e, "close") is not null)
+        {
+            warning = $"{warning} The output table lacks some of these rows. {e.Message}".TrimStart();
+            logger.LogWarning("Job '{Job}': its output table lacks validated rows. Its result gives the reason.", jobId);
+        }
+        return new Manifest(run.Run, OutputOf(rest is null ? parts : [.. parts, rest], warning));
     }
+
+    private async Task<bool> TryFinishTableAsync(JobRun run, List<PartReport> parts, PartReport? rest, CancellationToken ct) =>
+        await ReadSpecAsync(run.JobId, ct) is not { Output: not null } spec || await table.TryFinishAsync(run, spec, parts, rest, ct);
+
+    private async Task<GridSpec> ReadSpecAsync(string jobId, CancellationToken ct) =>
+        GridSpec.Read(await specs.ReadAsync(jobId, ct), [.. applications]);
 
     private async Task<PartReport> WriteWaitingAsync(JobRow job, List<WorkUnit> units, bool isFinal, CancellationToken ct)
     {
@@ -125,7 +146,7 @@ internal sealed class ValidatedResults(
         if (await store.FindJsonAsync<PartReport>(JobFiles.Container, ReportOf(path), StoredJson.Options, ct) is var (written, _))
             return written;
         await DeletePreviewsAsync(jobId, time.GetUtcNow() - s_previewLifetime, ct);
-        var application = GridSpec.Read(await specs.ReadAsync(jobId, ct), [.. applications]).Application;
+        var application = (await ReadSpecAsync(jobId, ct)).Application;
         var report = await assimilator.WriteRowsAsync(path, application, job, units, WriteCondition.IfAbsent, ct);
         await WriteAsync(ReportOf(path), report, WriteCondition.None, ct);
         return report;

@@ -67,7 +67,7 @@ internal static class JobCommands
         var ready = units.Where(u => transaction.State.Units.Find(new UnitKey(jobId, u)) is { AwaitsAssimilation: true }).ToList();
         if (ready.Count == 0)
             return 0;
-        transaction.Emit(new UnitsAssimilated(jobId, ready));
+        transaction.Emit(new UnitsAssimilated(jobId, ready, transaction.Now));
         foreach (var unit in ready)
             transaction.Settle(new UnitKey(jobId, unit));
         return ready.Count;

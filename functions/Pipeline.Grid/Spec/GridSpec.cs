@@ -24,6 +24,17 @@ public sealed record GridSpec(
     /// <summary>The version of the application that the spec asks for; null for the latest.</summary>
     internal int? Version { get; init; }
 
+    /// <summary>The table that gets the validated rows while the job runs; null for none.</summary>
+    internal DatasetTarget? Output { get; init; }
+
+    /// <summary>The datasets that volunteers get data of, as <see cref="DataUse.Inputs"/> names them.</summary>
+    internal IReadOnlyList<string> Inputs()
+    {
+        var files = Application.FilesOf(Source).Append(Source.File).OfType<string>();
+        var folders = files.Select(file => file.Split('/')).Where(segments => segments.Length > 1).Select(segments => segments[0]);
+        return [.. folders.Append(Source.Dataset).OfType<string>().Distinct(StringComparer.Ordinal).Select(DataUse.Dataset)];
+    }
+
     internal sealed class Fields(SpecTable table, IReadOnlyCollection<IGridApplication> applications)
     {
         public readonly SpecField<string?> Project = table.Text("project",
@@ -33,6 +44,8 @@ public sealed record GridSpec(
         public readonly SpecField<int?> Version = table.Integer("version", 1, int.MaxValue, "The application's version; the latest by default.");
         public readonly SpecField<SpecReader?> Input = table.Section("input", InputTable,
             "The input, a dataset or a file, unless the parameters provide it.", shorthand: "dataset");
+        public readonly SpecField<SpecReader?> Output = table.Section("output", GridOutput.Table,
+            "A table that gets the validated rows while the job runs.", shorthand: "dataset");
         public readonly UnitPolicy.Fields Policy = new(table);
         public readonly UnitBounds.Fields Bounds = new(table);
         public readonly SpecField<int?> MaxFailedUnits = table.Integer("maxFailedUnits", 0, int.MaxValue,
@@ -73,6 +86,7 @@ public sealed record GridSpec(
         var maxFailedUnits = reader.Read(fields.MaxFailedUnits);
         var source = ReadSource(reader, reader.Read(fields.Input), faults);
         var (priority, policy, bounds, seed) = (spec.Priority ?? 0, fields.Policy.Read(reader), fields.Bounds.Read(reader), reader.Read(fields.Seed));
+        var output = GridOutput.Read(reader.Read(fields.Output));
         application?.Check(source, faults);
         reader.End();
         if (faults.Count > 0)
@@ -82,6 +96,7 @@ public sealed record GridSpec(
         {
             MaxFailedUnits = maxFailedUnits,
             Version = version,
+            Output = output,
         };
     }
 

@@ -56,7 +56,7 @@ internal sealed record UnitJudged(string JobId, int Unit, IReadOnlyList<Verdict>
 
 internal sealed record UnitFailed(string JobId, int Unit, UnitError Error) : GridEvent;
 
-internal sealed record UnitsAssimilated(string JobId, IReadOnlyList<int> Units) : GridEvent;
+internal sealed record UnitsAssimilated(string JobId, IReadOnlyList<int> Units, DateTimeOffset At = default) : GridEvent;
 
 /// <summary>Nothing can happen to the unit any more: it is counted, and kept no longer.</summary>
 internal sealed record UnitRetired(string JobId, int Unit) : GridEvent;

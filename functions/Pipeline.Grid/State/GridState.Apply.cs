@@ -187,6 +187,7 @@ internal sealed partial class GridState
 
     private void Apply(UnitsAssimilated e)
     {
+        Jobs.Set(e.JobId, Job(e.JobId) with { AssimilatedAt = e.At });
         foreach (var number in e.Units)
             Set(Unit(e.JobId, number) with { Assimilated = true });
     }

@@ -18,4 +18,7 @@ internal sealed record JobRow(JobSetup Setup, long Order)
 
     /// <summary>The sum of their times from sending to reporting.</summary>
     public double TurnaroundSeconds { get; init; }
+
+    /// <summary>When its last part was written.</summary>
+    public DateTimeOffset AssimilatedAt { get; init; }
 }

@@ -23,6 +23,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>What a job has computed the files from; null for an upload.</summary>
     public IReadOnlyList<DataSource>? Sources { get; init; }
 
+    /// <summary>How far a job that commits several times has written with these files.</summary>
+    public IReadOnlyList<DeltaTransaction> Positions { get; init; } = [];
+
     /// <summary>What their writer has overwritten with the files.</summary>
     public Overwrite Overwrite { get; init; } = Overwrite.None;
 
@@ -150,7 +153,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
                     Uploads = uploads,
                     TakesSchema = takesSchema,
                 };
-                return write with { Transactions = [.. write.Transactions, .. rules.Admit(Sources is null ? admitted : [], replaced)] };
+                var records = rules.Admit(Sources is null ? admitted : [], replaced);
+                return write with { Transactions = [.. write.Transactions, .. Positions, .. records] };
             }
         }
     }

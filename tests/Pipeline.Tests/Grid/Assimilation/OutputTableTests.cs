@@ -1,0 +1,94 @@
+using System.Net;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+using Pipeline.Tests.Grid.Scale;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Grid.Assimilation;
+
+/// <summary>Validated rows reach the job's table while it runs, each once, and stay there.</summary>
+public sealed class OutputTableTests
+{
+    private const string Output = """, "output": "squares" """;
+    private const string Totals = "select count(*), count(distinct unit) from squares";
+
+    [Fact]
+    public async Task Job_WhoseTasksRunTwice_HasEachRowInItsTableWithinAMinute()
+    {
+        await using var hub = new GridHub(runs: 2);
+        var reported = new List<DateTimeOffset>();
+        hub.WhileWaiting = async () =>
+        {
+            Assert.InRange(await RowsAsync(hub), reported.Count(at => hub.Now - at >= TimeSpan.FromMinutes(1)), reported.Count);
+            Assert.False(IsMarkedComplete(hub));
+            await hub.WorkAsync(GridRuns.Host(0), SquareApplication.Answer, tasks: 1);
+            reported.Add(hub.Now);
+        };
+
+        await hub.RunAsync(units: 5, Output + """, "minQuorum": 1""");
+
+        Assert.Equal(5, await RowsAsync(hub));
+        Assert.True(IsMarkedComplete(hub));
+    }
+
+    [Fact]
+    public async Task Job_ThatFails_LeavesItsValidatedRows()
+    {
+        await using var hub = new GridHub();
+        hub.WhileWaiting = () => hub.WorkAsync(GridRuns.Host(0), unit => unit == 4 ? [0] : SquareApplication.Answer(unit));
+
+        await Assert.ThrowsAsync<JobFailedException>(() =>
+            hub.RunAsync(units: 9, Output + """, "minQuorum": 1, "maxErrorResults": 0, "maxFailedUnits": 0"""));
+
+        Assert.Equal(5, await RowsAsync(hub));
+        Assert.False(IsMarkedComplete(hub));
+    }
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData("results/job/")]
+    [InlineData("datasets/squares/")]
+    public async Task Job_CancelledWhileAPartIsOnItsWay_HasEachRowOnce(string folder)
+    {
+        await using var grid = await GridCluster.StartAsync(instances: 1);
+        await grid.SubmitAsync("job", units: 10, Output + """, "minQuorum": 1""");
+        using var late = grid.Storage.Hold(request => request.Method == "PUT" && request.Path.StartsWith(folder, StringComparison.Ordinal));
+        await (await grid.JoinAsync(1))[0].WorkAsync(tasks: 9);
+        await late.Sent;
+
+        await grid.Cluster.AnyHost().SendAsync(HttpMethod.Delete, "jobs/job");
+        await Poll.UntilAsync(grid.StatisticsAsync, statistics => statistics.Jobs == 0);
+
+        var session = new ClusterSession(grid.Cluster);
+        Assert.Equal("9:9", await session.RunAsync(Totals));
+        late.Release();
+        await grid.Cluster.SettleAsync();
+        Assert.Equal("9:9", await session.RunAsync(Totals));
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task Job_WhoseTableHasRows_FollowsItsMode()
+    {
+        await using var grid = await GridCluster.StartAsync(instances: 1);
+        var (session, volunteer) = (new ClusterSession(grid.Cluster), (await grid.JoinAsync(1))[0]);
+        await session.RunAsync("create table squares as select 'old' unit");
+
+        var rejected = await grid.TrySubmitAsync("fail", units: 2, Output);
+        Assert.NotEqual(HttpStatusCode.Accepted, rejected.Status);
+        Assert.Contains("already has data", rejected.Body, StringComparison.Ordinal);
+
+        foreach (var (mode, afterFirst, atEnd) in new[] { ("append", "2:2", "3:3"), ("replace", "1:1", "2:2") })
+        {
+            var job = await grid.SubmitAsync(mode, 2, $$""", "minQuorum": 1, "output": { "dataset": "squares", "mode": "{{mode}}" }""");
+            await volunteer.WorkAsync();
+            await Poll.UntilAsync(() => session.RunAsync(Totals), totals => totals == afterFirst);
+            await volunteer.WorkAsync();
+            await grid.Cluster.SkipWaitsAsync(grid.Cluster.WaitForJobAsync(job));
+            Assert.Equal(atEnd, await session.RunAsync(Totals));
+        }
+    }
+
+    private static bool IsMarkedComplete(GridHub hub) => hub.Store.Paths("datasets").Contains("squares/_SUCCESS");
+
+    private static async Task<long> RowsAsync(GridHub hub) =>
+        (await hub.Service<TableCommitter>().FindLogAsync("squares", default))?.Files.Values.Sum(f => DeltaStatistics.Rows(f.Stats)) ?? 0;
+}
