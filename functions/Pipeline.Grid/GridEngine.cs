@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Pipeline.Grid.Applications;
 using Pipeline.Grid.Assimilation;
+using Pipeline.Grid.Journaling;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Grid.Spec;
 using Pipeline.Grid.Splitting;
@@ -51,7 +52,8 @@ public sealed class GridEngine
     public async Task<GridStep> AdvanceAsync(JobRun run, GridShape shape, CancellationToken cancellationToken)
     {
         _wakeups.Looked(run.JobId);
-        await _shards.ExecuteAsync((t, _, _) => JobCommands.TimeOut(t, run.JobId, run.Run), cancellationToken);
+        await _shards.ForEachAsync(
+            shard => shard.ExecuteMergedAsync(t => JobCommands.TimeOut(t, run.JobId, run.Run), cancellationToken), cancellationToken);
         await RegisterAsync(run, shape, cancellationToken);
         var views = await _shards.ExecuteAsync((t, _, _) => ShardView.Of(t, run), cancellationToken);
         if (views.Any(v => v is null))

@@ -1,4 +1,5 @@
 using Pipeline.Grid.Assimilation;
+using Pipeline.Grid.Journaling;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Grid.Units;
 using Pipeline.Jobs;
@@ -46,6 +47,7 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, Validat
     {
         foreach (var folder in new[] { GridFiles.Inputs(jobId), GridFiles.Results(jobId), GridFiles.Uploads(jobId) })
             await store.DeleteAllAsync(store.ListAsync(GridFiles.Container, folder, cancellationToken), cancellationToken);
+        await shards.ForEachAsync(shard => shard.DeleteLeftoverJournalsAsync(cancellationToken), cancellationToken);
         var named = (await shards.ExecuteAsync((t, _, _) => t.State.Jobs.Rows.SelectMany(j => j.Files).Select(f => f.Path).ToList(), cancellationToken)).SelectMany(f => f).ToHashSet(StringComparer.Ordinal);
         await foreach (var file in store.ListAsync(GridFiles.Container, GridFiles.Shared(""), cancellationToken))
         {

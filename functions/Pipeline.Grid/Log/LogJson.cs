@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Pipeline.Grid.Journaling;
 
 namespace Pipeline.Grid.Log;
 
@@ -7,6 +8,8 @@ namespace Pipeline.Grid.Log;
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault, IgnoreReadOnlyProperties = true, UseStringEnumConverter = false)]
 [JsonSerializable(typeof(Commit))]
 [JsonSerializable(typeof(Snapshot))]
+[JsonSerializable(typeof(JournalEntry))]
+[JsonSerializable(typeof(JournalHeader))]
 internal sealed partial class LogJson : JsonSerializerContext
 {
     public static byte[] Write(Commit commit) => JsonSerializer.SerializeToUtf8Bytes(commit, Default.Commit);

@@ -15,6 +15,8 @@ internal sealed class LogWriter(CommitLog log, TimeProvider time, ILogger logger
     // Commits between two snapshots: few enough to be read in a second, many enough that snapshots cost little.
     private const int CommitsPerSnapshot = 512;
 
+    private const int MaxReadAhead = 16;
+
     private static readonly TimeSpan Fresh = TimeSpan.FromMinutes(2);
 
     private long _number;
@@ -36,16 +38,16 @@ internal sealed class LogWriter(CommitLog log, TimeProvider time, ILogger logger
     {
         if (!_opened || time.GetElapsedTime(_looked) > Fresh)
             await OpenAsync(cancellationToken);
-        while (true)
+        // One by one, it would read no faster than another instance writes.
+        for (var window = 1; ; window = Math.Min(2 * window, MaxReadAhead))
         {
             var looked = time.GetTimestamp();
-            if (await log.ReadAsync(_number + 1, cancellationToken) is not { } commit)
-            {
-                _looked = looked;
-                return;
-            }
-            Apply(commit);
+            var commits = await Task.WhenAll(Enumerable.Range(1, window).Select(n => log.ReadAsync(_number + n, cancellationToken)));
+            foreach (var commit in commits.TakeWhile(commit => commit is not null))
+                Apply(commit!);
             _looked = looked;
+            if (commits.Contains(null))
+                return;
         }
     }
 
@@ -54,7 +56,9 @@ internal sealed class LogWriter(CommitLog log, TimeProvider time, ILogger logger
     /// <param name="cancellationToken">Gives up; whether the commit has come about is open then.</param>
     public async Task CommitAsync(Action<GridTransaction> decide, CancellationToken cancellationToken)
     {
-        if (!_opened || time.GetElapsedTime(_looked) > Fresh)
+        // With several journals open, another instance has probably committed since.
+        var isCurrent = !_opened || time.GetElapsedTime(_looked) > Fresh || State.Journals.Count > 1;
+        if (isCurrent)
             await CatchUpAsync(cancellationToken);
         while (true)
         {
@@ -63,7 +67,7 @@ internal sealed class LogWriter(CommitLog log, TimeProvider time, ILogger logger
             {
                 var transaction = new GridTransaction(State, Now());
                 decide(transaction);
-                if (await TryCommitAsync(transaction.Events, cancellationToken))
+                if ((isCurrent && transaction.Events.Count == 0) || await TryCommitAsync(transaction.Events, cancellationToken))
                 {
                     State.Commit();
                     break;
@@ -78,6 +82,7 @@ internal sealed class LogWriter(CommitLog log, TimeProvider time, ILogger logger
                 throw;
             }
             await CatchUpAsync(cancellationToken);
+            isCurrent = true;
         }
         BeginSnapshot();
     }

@@ -26,8 +26,8 @@ internal sealed class Dispatcher(GridSettings settings)
     {
         var assignments = new List<Assignment>();
         var state = transaction.State;
-        var need = new Need(request, host);
-        var room = Math.Min(MostInProgress, Cores(host) * settings.ResultsInProgress) - state.Index.InProgress(host.Key.HostId).Count;
+        var need = new Need(request, host) { Journal = transaction.Journal };
+        var room = Room(state, host);
         while (assignments.Count < request.MaxTasks && assignments.Count < room && need.Seconds > 0)
         {
             host = state.Hosts.Find(host.Key.HostId)!;
@@ -44,6 +44,17 @@ internal sealed class Dispatcher(GridSettings settings)
         return assignments;
     }
 
+    /// <summary>How many more results a host may have in progress.</summary>
+    public int Room(GridState state, HostRow host) =>
+        Math.Min(MostInProgress, Cores(host) * settings.ResultsInProgress) - state.Index.InProgress(host.Key.HostId).Count;
+
+    /// <summary>The unit that a host would get next among those that no journal has leased.</summary>
+    public WorkUnit? FindUnleased(GridTransaction transaction, HostRow host, WorkRequest request)
+    {
+        var need = new Need(request, host);
+        return (Pick(transaction.State, host, need, transaction.Now) ?? FindOverdue(transaction, host, need))?.Unit;
+    }
+
     private (JobRow Job, WorkUnit Unit)? Pick(GridState state, HostRow host, Need need, DateTimeOffset now)
     {
         var jobs = state.Jobs.Rows
@@ -51,7 +62,7 @@ internal sealed class Dispatcher(GridSettings settings)
             .OrderBy(j => state.StartOf(j.Setup.Project)).ThenBy(j => j.Setup.Project, StringComparer.Ordinal).ThenByDescending(j => j.Setup.Priority).ThenBy(j => j.Order);
         foreach (var job in jobs)
         {
-            var queues = state.Index.Job(job.Setup.JobId)!.Unsent;
+            var queues = state.Index.Job(job.Setup.JobId)!.Unsent.Where(queue => queue.Journal == need.Journal);
             foreach (var queue in queues.OrderByDescending(q => need.ShareOfCached(job, q.Files)))
             {
                 var unit = queue.Begun.Concat(queue.Fresh).Take(Patience).Select(n => state.Units.Find(new UnitKey(job.Setup.JobId, n))!).FirstOrDefault(u => Fits(u, job, host, need))
@@ -65,16 +76,23 @@ internal sealed class Dispatcher(GridSettings settings)
 
     private (JobRow Job, WorkUnit Unit)? AddBackup(GridTransaction transaction, HostRow host, Need need)
     {
+        if (FindOverdue(transaction, host, need) is not var (job, unit))
+            return null;
+        transaction.Emit(new ResultsAdded(unit.JobId, unit.Setup.Number, 1));
+        return (job, transaction.State.Units.Find(unit.Key)!);
+    }
+
+    private (JobRow Job, WorkUnit Unit)? FindOverdue(GridTransaction transaction, HostRow host, Need need)
+    {
         var (state, now) = (transaction.State, transaction.Now);
         if (state.Index.InProgress(host.Key.HostId).Count >= Cores(host))
             return null;
         var jobs = state.Jobs.Rows.Where(j => need.Applications.Contains(j.Setup.Application) && HasQuota(host, j, now));
         foreach (var job in jobs.OrderByDescending(j => j.Setup.Priority).ThenBy(j => j.Order))
         {
-            if (Stragglers.Overdue(state, job, now).Take(Patience).FirstOrDefault(u => Fits(u, job, host, need)) is not { } unit)
-                continue;
-            transaction.Emit(new ResultsAdded(unit.JobId, unit.Setup.Number, 1));
-            return (job, state.Units.Find(unit.Key)!);
+            var overdue = Stragglers.Overdue(state, job, now).Where(u => u.Lease?.Journal == need.Journal);
+            if (overdue.Take(Patience).FirstOrDefault(u => Fits(u, job, host, need)) is { } unit)
+                return (job, unit);
         }
         return null;
     }
@@ -103,6 +121,9 @@ internal sealed class Dispatcher(GridSettings settings)
         private readonly HashSet<string> _cached = [.. request.CachedFiles];
 
         public HashSet<ApplicationVersion> Applications { get; } = [.. request.Applications];
+
+        /// <summary>The journal whose leased units it can get; null for those without a lease.</summary>
+        public string? Journal { get; init; }
 
         public double Seconds { get; private set; } = request.Seconds;
 

@@ -1,3 +1,4 @@
+using Pipeline.Grid.Journaling;
 using Pipeline.Grid.State;
 using Pipeline.Grid.Wire;
 
@@ -7,8 +8,6 @@ namespace Pipeline.Grid.Scheduling;
 internal sealed class GridScheduler(GridShards shards, GridSettings settings, TimeProvider time) : IGridScheduler
 {
     private static readonly TimeSpan Active = TimeSpan.FromDays(1);
-
-    private readonly HostCommands _hosts = new(new Dispatcher(settings));
 
     public int MaxInlineResultBytes => WireChecks.MaxInlineResultBytes;
 
@@ -20,26 +19,29 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
         while (true)
         {
             var seen = shard.WorkCame;
-            var assignments = await shard.ExecuteAsync(t => _hosts.Request(t, host, request), ct);
+            var assignments = await shard.Calls.RouteAsync(calls => calls.RequestAsync(host, request, ct), ct);
             if (assignments.Count > 0 || request.MaxTasks == 0 || !await shard.WaitForWorkAsync(seen, wait - time.GetElapsedTime(began), ct))
                 return assignments;
         }
     }
 
-    public async Task<bool> HasJobsAsync(HostKey host, CancellationToken ct) =>
-        await (await shards.OfHostAsync(host.HostId, ct)).ExecuteAsync(t => t.State.Jobs.Rows.Count > 0, ct);
+    public Task<bool> HasJobsAsync(HostKey host, CancellationToken ct) => CallAsync(host, [], t => t.State.Jobs.Rows.Count > 0, ct);
 
-    public async Task<IReadOnlyList<ReportAnswer>> ReportAsync(HostKey host, IReadOnlyList<ResultReport> reports, CancellationToken ct) =>
-        await (await shards.OfHostAsync(host.HostId, ct)).ExecuteAsync(t => ReportCommand.Report(t, host, reports), ct);
+    public Task<IReadOnlyList<ReportAnswer>> ReportAsync(HostKey host, IReadOnlyList<ResultReport> reports, CancellationToken ct) =>
+        CallAsync(host, [Prerequisite.Recipients.Of(reports.Select(r => r.ResultId))], t => ReportCommand.Report(t, host, reports), ct);
 
-    public async Task<ContactAnswer> HeartbeatAsync(HostKey host, IReadOnlyList<TaskProgress> tasks, CancellationToken ct) =>
-        await (await shards.OfHostAsync(host.HostId, ct)).ExecuteAsync(t => HostCommands.Heartbeat(t, host, tasks), ct);
+    public Task<ContactAnswer> HeartbeatAsync(HostKey host, IReadOnlyList<TaskProgress> tasks, CancellationToken ct)
+    {
+        var held = tasks.Select(task => task.ResultId).ToHashSet();
+        Prerequisite[] prerequisites = [Prerequisite.Recipients.Of(held), new Prerequisite.Reports(held)];
+        return CallAsync(host, prerequisites, t => HostCommands.Heartbeat(t, host, tasks), ct);
+    }
 
-    public async Task RegisterHostAsync(HostKey host, HostFacts facts, CancellationToken ct) =>
-        await (await shards.OfHostAsync(host.HostId, ct)).ExecuteAsync(t => HostCommands.Register(t, host, facts), ct);
+    public Task RegisterHostAsync(HostKey host, HostFacts facts, CancellationToken ct) =>
+        CallAsync(host, [], t => HostCommands.Register(t, host, facts), ct);
 
-    public async Task<HostStatistics?> HostAsync(HostKey host, CancellationToken ct) =>
-        await (await shards.OfHostAsync(host.HostId, ct)).ExecuteAsync(t => t.State.Hosts.Find(host.HostId) is { } row && row.Key == host ? Figures.Of(t.State, row, settings, t.Now) : null, ct);
+    public Task<HostStatistics?> HostAsync(HostKey host, CancellationToken ct) => CallAsync(host, [new Prerequisite.Registration()], t =>
+        t.State.Hosts.Find(host.HostId) is { } row && row.Key == host ? Figures.Of(t.State, row, settings, t.Now) : null, ct);
 
     public async Task<IReadOnlyList<HostStatistics>> HostsAsync(int top, CancellationToken ct)
     {
@@ -47,8 +49,14 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
         return [.. parts.SelectMany(p => p).OrderByDescending(h => h.Credit).ThenBy(h => h.Host.HostId, StringComparer.Ordinal).Take(top)];
     }
 
-    public async Task<bool> BanHostAsync(string hostId, bool banned, CancellationToken ct) =>
-        await (await shards.OfHostAsync(hostId, ct)).ExecuteAsync(t => HostCommands.Ban(t, hostId, banned), ct);
+    public async Task<bool> BanHostAsync(string hostId, bool banned, CancellationToken ct)
+    {
+        var shard = await shards.OfHostAsync(hostId, ct);
+        var exists = await shard.ExecuteMergedAsync(t => HostCommands.Ban(t, hostId, banned), ct);
+        if (exists && banned)
+            await shard.CloseJournalsAsync(ct);
+        return exists;
+    }
 
     public async Task<GridStatistics> StatisticsAsync(string? jobId, CancellationToken ct)
     {
@@ -68,8 +76,11 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
         ];
     }
 
-    public async Task<Assignment?> AssignmentAsync(HostKey host, string resultId, CancellationToken ct) =>
-        await (await shards.OfHostAsync(host.HostId, ct)).ExecuteAsync(t => Open(t, host, resultId), ct);
+    public Task<Assignment?> AssignmentAsync(HostKey host, string resultId, CancellationToken ct) =>
+        CallAsync(host, [Prerequisite.Recipients.Of([resultId])], t => Open(t, host, resultId), ct);
+
+    private async Task<T> CallAsync<T>(HostKey host, Prerequisite[] prerequisites, Func<GridTransaction, T> decide, CancellationToken ct) =>
+        await (await shards.OfHostAsync(host.HostId, ct)).Calls.RouteAsync(calls => calls.ExecuteAsync(host, prerequisites, decide, ct), ct);
 
     // A result whose deadline has passed may still be handed in while its unit is undecided.
     private static Assignment? Open(GridTransaction transaction, HostKey host, string resultId) =>

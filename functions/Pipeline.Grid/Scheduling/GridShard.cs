@@ -1,7 +1,10 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Pipeline.Grid.Journaling;
 using Pipeline.Grid.Log;
 using Pipeline.Grid.State;
+using Pipeline.Jobs;
+using Pipeline.Storage;
 
 namespace Pipeline.Grid.Scheduling;
 
@@ -28,19 +31,29 @@ internal sealed class GridShard : IAsyncDisposable
     private long _workCame;
     private long _looked;
 
-    public GridShard(CommitLog log, GridSettings settings, GridWakeups wakeups, TimeProvider time, ILogger logger)
+    public GridShard(
+        IObjectStore store, string name, GridSettings settings, Topology topology, GridWakeups wakeups, TimeProvider time, ILogger logger)
     {
         (_time, _wakeups) = (time, wakeups);
-        _writer = new LogWriter(log, time, logger);
+        _writer = new LogWriter(new CommitLog(store, name), time, logger);
+        Journals = new JournalStore(store, name);
+        Calls = new CallRouter(this, settings, wakeups, time, logger) { UsesJournals = !topology.IsSingleProcess };
         _commands = Channel.CreateBounded<Command>(new BoundedChannelOptions(settings.MaxPending) { SingleReader = true });
         _loop = new Lazy<Task>(() => Task.Run(RunAsync));
     }
+
+    public JournalStore Journals { get; }
+
+    public CallRouter Calls { get; }
 
     /// <summary>Counts the times that work came up.</summary>
     public long WorkCame => Volatile.Read(ref _workCame);
 
     /// <summary>Commits so far, of all instances.</summary>
     public long Commits => _writer.Number;
+
+    public static GridRefusedException Busy() =>
+        new(GridRefusal.Busy, "The server is at its limit of concurrent calls. Try again in a few seconds.");
 
     /// <summary>Decides on the state; the answer comes when what was decided is durable.</summary>
     /// <exception cref="GridRefusedException">Too many calls wait.</exception>
@@ -49,7 +62,7 @@ internal sealed class GridShard : IAsyncDisposable
         _ = _loop.Value;
         var command = new Command<T>(decide, cancellationToken);
         if (!_commands.Writer.TryWrite(command))
-            throw new GridRefusedException(GridRefusal.Busy, "The server is at its limit of concurrent calls. Try again in a few seconds.");
+            throw Busy();
         return await command.Answer;
     }
 
@@ -83,6 +96,7 @@ internal sealed class GridShard : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await Calls.DisposeAsync();
         _commands.Writer.TryComplete();
         await _stop.CancelAsync();
         if (_loop.IsValueCreated)

@@ -1,15 +1,17 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Logging;
-using Pipeline.Grid.Log;
 using Pipeline.Grid.State;
+using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Grid.Scheduling;
 
 /// <summary>The parts that hosts and units are divided into. How many there are is settled with the grid's first use: a host that moved
 /// would be a stranger.</summary>
-internal sealed class GridShards(IObjectStore store, GridSettings settings, GridWakeups wakeups, TimeProvider time, ILogger<GridShards> logger) : IAsyncDisposable
+internal sealed class GridShards(
+    IObjectStore store, GridSettings settings, GridWakeups wakeups, TimeProvider time, ILogger<GridShards> logger,
+    Topology? topology = null) : IAsyncDisposable
 {
     /// <summary>Where the number of parts is kept.</summary>
     public const string CountPath = "shards";
@@ -48,6 +50,8 @@ internal sealed class GridShards(IObjectStore store, GridSettings settings, Grid
         return await Task.WhenAll(shards.Select((shard, number) => shard.ExecuteAsync(t => decide(t, number, shards.Count), cancellationToken)));
     }
 
+    public async Task ForEachAsync(Func<GridShard, Task> run, CancellationToken ct) => await Task.WhenAll((await AllAsync(ct)).Select(run));
+
     public async ValueTask DisposeAsync()
     {
         foreach (var shard in _shards ?? [])
@@ -70,7 +74,8 @@ internal sealed class GridShards(IObjectStore store, GridSettings settings, Grid
         var count = int.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
         if (count != settings.Shards)
             logger.LogWarning("The grid was created with {Count} shards; the setting PipelineGridShards = {Wanted} is ignored.", count, settings.Shards);
-        return [.. Enumerable.Range(0, count).Select(n => new GridShard(new CommitLog(store, n.ToString("D2", CultureInfo.InvariantCulture)), settings, wakeups, time, logger))];
+        return [.. Enumerable.Range(0, count).Select(n => new GridShard(
+            store, n.ToString("D2", CultureInfo.InvariantCulture), settings, topology ?? Topology.SingleProcess, wakeups, time, logger))];
     }
 
     // FNV-1a: the same on every machine.

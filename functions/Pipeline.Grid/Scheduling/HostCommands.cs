@@ -48,7 +48,7 @@ internal sealed class HostCommands(Dispatcher dispatcher)
         return true;
     }
 
-    public IReadOnlyList<Assignment> Request(GridTransaction transaction, HostKey key, WorkRequest request)
+    public IReadOnlyList<Assignment> Request(GridTransaction transaction, HostKey key, WorkRequest request, bool resendsLost = true)
     {
         var host = Open(transaction, key);
         if (host.Banned)
@@ -56,7 +56,7 @@ internal sealed class HostCommands(Dispatcher dispatcher)
         if (!double.IsFinite(request.Seconds) || request.MaxTasks < 0 || request.Applications.Count > 100 || request.CachedFiles.Count > MostResults || request.HeldResults.Count > MostResults)
             throw new GridRefusedException(GridRefusal.Invalid, "A request can list at most 100 applications, "
                 + $"{MostResults} cached files and {MostResults} results, and must ask for a finite number of seconds.");
-        var lost = Lost(transaction, key.HostId, [.. request.HeldResults]).Take(request.MaxTasks).ToList();
+        var lost = resendsLost ? Lost(transaction, key.HostId, [.. request.HeldResults]).Take(request.MaxTasks).ToList() : [];
         return [.. lost, .. dispatcher.Dispatch(transaction, host, request with { MaxTasks = request.MaxTasks - lost.Count })];
     }
 
@@ -107,7 +107,8 @@ internal sealed class HostCommands(Dispatcher dispatcher)
         return lost;
     }
 
-    private static IEnumerable<ResultPlace> Missing(GridState state, string hostId, HashSet<string> held)
+    /// <summary>The results that are in progress on a host, and that it does not hold.</summary>
+    public static IEnumerable<ResultPlace> Missing(GridState state, string hostId, HashSet<string> held)
     {
         var missing = state.Index.InProgress(hostId).Where(p => !held.Contains(new ResultId(p.Unit.JobId, state.Jobs.Find(p.Unit.JobId)!.Setup.Run, p.Unit.Number, p.Ordinal).ToString())).ToList();
         return missing.OrderBy(p => p.Unit.JobId, StringComparer.Ordinal).ThenBy(p => p.Unit.Number).ThenBy(p => p.Ordinal);

@@ -30,9 +30,7 @@ internal static class ReportCommand
             return new ReportAnswer(report.ResultId, ReportAnswer.TooLate, "Its job has ended, or its work unit was completed by others.");
         if (result.HostId != key.HostId)
             return Refused(report, "This result is not assigned to this host.");
-        // A result that comes after its deadline, but before it is replaced, is as good as any.
-        var late = result is { State: ServerState.Over, Outcome: ResultOutcome.NoReply } && report.Success && unit.Error == UnitError.None;
-        if (result.State == ServerState.Over && !late)
+        if (!IsAwaited(unit, result, report.Success))
         {
             return result.Outcome is ResultOutcome.Success or ResultOutcome.Error
                 ? new ReportAnswer(report.ResultId, ReportAnswer.Known, null)
@@ -50,8 +48,12 @@ internal static class ReportCommand
             : Refused(report, $"Results of this job are limited to {job.Setup.Policy.MaxResultBytes} bytes. This one counts as failed.");
     }
 
-    // A host may have lost its good name since it was given a unit alone.
-    private static void KeepSceptical(GridTransaction transaction, JobRow job, UnitKey key, string hostId)
+    /// <summary>Whether a report counts. A result that comes after its deadline, but before it is replaced, is as good as any.</summary>
+    public static bool IsAwaited(WorkUnit unit, UnitResult result, bool success) =>
+        result.State != ServerState.Over || (result.Outcome == ResultOutcome.NoReply && success && unit.Error == UnitError.None);
+
+    /// <summary>Replicates a unit whose host has lost its good name since it was given the unit alone.</summary>
+    public static void KeepSceptical(GridTransaction transaction, JobRow job, UnitKey key, string hostId)
     {
         if (transaction.State.Units.Find(key) is { Replicated: false, IsOver: false } unit && job.Setup.Policy.Adaptive is { } adaptive
             && !Reliability.IsReliable(adaptive, transaction.State.Hosts.Find(hostId)!.Version(job.Setup.Application)))

@@ -10,7 +10,7 @@ internal sealed partial class GridState
 
     public void Apply(GridEvent happened)
     {
-        if (happened is UnitsAdded or ResultsAdded or HostBanned)
+        if (happened is UnitsAdded or ResultsAdded or HostBanned or UnitsReleased)
             WorkCame++;
         switch (happened)
         {
@@ -30,6 +30,10 @@ internal sealed partial class GridState
             case UnitsAssimilated e: Apply(e); break;
             case UnitRetired e: Apply(e); break;
             case JobClosed e: Apply(e); break;
+            case JournalUpdated e: Journals.Set(e.Journal.Id, e.Journal); break;
+            case JournalClosed e: Journals.Set(e.Id, null); break;
+            case UnitLeased e: Set(Unit(e.JobId, e.Unit) with { Lease = e.Lease }); break;
+            case UnitsReleased e: Apply(e); break;
             default:
                 throw new InvalidDataException(
                 $"The log contains an event type that this version does not support: {happened.GetType().Name}.");
@@ -73,6 +77,7 @@ internal sealed partial class GridState
         Set(unit.With(unit.Results[e.Ordinal] with
         {
             State = ServerState.InProgress,
+            Outcome = ResultOutcome.None,
             HostId = e.HostId,
             VolunteerId = host.Key.VolunteerId,
             SentAt = e.At,
@@ -190,6 +195,12 @@ internal sealed partial class GridState
         Jobs.Set(e.JobId, Job(e.JobId) with { AssimilatedAt = e.At });
         foreach (var number in e.Units)
             Set(Unit(e.JobId, number) with { Assimilated = true });
+    }
+
+    private void Apply(UnitsReleased e)
+    {
+        foreach (var number in e.Units)
+            Set(Unit(e.JobId, number) with { Lease = null });
     }
 
     private void Apply(UnitRetired e)

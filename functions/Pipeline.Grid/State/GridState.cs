@@ -25,6 +25,8 @@ internal sealed partial class GridState
 
     public Table<string, ShareRow> Shares { get; } = new();
 
+    public Table<string, JournalRow> Journals { get; } = new();
+
     /// <summary>What is found by other ways than keys; it follows from the tables.</summary>
     public GridIndex Index { get; } = new();
 
@@ -38,6 +40,7 @@ internal sealed partial class GridState
         Hosts.Begin();
         Versions.Begin();
         Shares.Begin();
+        Journals.Begin();
     }
 
     public void Commit()
@@ -47,6 +50,7 @@ internal sealed partial class GridState
         Hosts.Commit();
         Versions.Commit();
         Shares.Commit();
+        Journals.Commit();
     }
 
     public void Undo()
@@ -56,6 +60,7 @@ internal sealed partial class GridState
         Hosts.Undo();
         Versions.Undo();
         Shares.Undo();
+        Journals.Undo();
     }
 
     /// <summary>Finds a result by its name; null where its job, its run or its unit is no longer here.</summary>

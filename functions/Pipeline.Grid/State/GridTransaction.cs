@@ -15,6 +15,9 @@ internal sealed class GridTransaction(GridState state, DateTimeOffset now)
 
     public IReadOnlyList<GridEvent> Events => _events;
 
+    /// <summary>The journal that stores what is decided; null for the log.</summary>
+    public string? Journal { get; init; }
+
     public void Emit(GridEvent happened)
     {
         state.Apply(happened);

@@ -17,7 +17,7 @@ internal sealed class JobIndex
 
     public SortedSet<(DateTimeOffset At, int Unit, int Ordinal)> Deadlines { get; } = [];
 
-    /// <summary>Units with unsent results, by the shared files that they read.</summary>
+    /// <summary>Units with unsent results, by the shared files that they read and by their lease.</summary>
     public IReadOnlyCollection<UnsentUnits> Unsent => _unsent.Values;
 
     public Tally Live { get; private set; } = Tally.None;
@@ -45,14 +45,21 @@ internal sealed class JobIndex
     private void PutUnsent(WorkUnit? old, WorkUnit? now, int number)
     {
         var (was, isNow) = (Queue(old), Queue(now));
-        if (was == isNow)
+        if (was == isNow && old?.Lease == now?.Lease && ReferenceEquals(old?.Setup, now?.Setup))
             return;
-        var files = (now ?? old)!.Setup.Files;
-        var key = string.Join(',', files);
+        if (was != 0)
+            PutUnsent(old!, number, queue: 0);
+        if (isNow != 0)
+            PutUnsent(now!, number, isNow);
+    }
+
+    private void PutUnsent(WorkUnit unit, int number, int queue)
+    {
+        var key = $"{string.Join(',', unit.Setup.Files)} {unit.Lease?.Journal}";
         if (!_unsent.TryGetValue(key, out var units))
-            _unsent[key] = units = new UnsentUnits(files);
-        Put(units.Fresh, number, isNow == 1);
-        Put(units.Begun, number, isNow == 2);
+            _unsent[key] = units = new UnsentUnits(unit.Setup.Files, unit.Lease?.Journal);
+        Put(units.Fresh, number, queue == 1);
+        Put(units.Begun, number, queue == 2);
         if (units.Fresh.Count + units.Begun.Count == 0)
             _unsent.Remove(key);
     }
@@ -70,9 +77,12 @@ internal sealed class JobIndex
 }
 
 /// <summary>Units with unsent results that read the same shared files.</summary>
-internal sealed class UnsentUnits(IReadOnlyList<int> files)
+internal sealed class UnsentUnits(IReadOnlyList<int> files, string? journal)
 {
     public IReadOnlyList<int> Files { get; } = files;
+
+    /// <summary>The journal that has leased them; null for none.</summary>
+    public string? Journal { get; } = journal;
 
     /// <summary>Nothing of them was ever sent, so that any volunteer may have them.</summary>
     public SortedSet<int> Fresh { get; } = [];

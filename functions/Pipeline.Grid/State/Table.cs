@@ -25,6 +25,16 @@ internal sealed class Table<TKey, TRow>(Action<TRow?, TRow?>? changed = null)
         Put(key, old, row);
     }
 
+    /// <summary>Makes these its only rows. The indexes are updated only for those that differ.</summary>
+    public void Reset(IReadOnlyList<TRow> rows, Func<TRow, TKey> keyOf)
+    {
+        foreach (var row in rows.Where(row => !ReferenceEquals(row, Find(keyOf(row)))))
+            Set(keyOf(row), row);
+        if (Count == rows.Count) return;
+        foreach (var key in _rows.Keys.Except(rows.Select(keyOf)).ToList())
+            Set(key, null);
+    }
+
     public void Begin() => _before = [];
 
     public void Commit() => _before = null;

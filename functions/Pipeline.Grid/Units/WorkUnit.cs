@@ -22,6 +22,9 @@ internal sealed record WorkUnit(string JobId, UnitSetup Setup)
     /// <summary>What a valid result of it earns, in millionths; set with the canonical result.</summary>
     public long Grant { get; init; }
 
+    /// <summary>Null if its results are sent by commits to the log.</summary>
+    public UnitLease? Lease { get; init; }
+
     /// <summary>Nothing will change what the job gets of it.</summary>
     public bool IsOver => Canonical is not null || Error != UnitError.None;
 

@@ -45,6 +45,26 @@ internal sealed class GridCluster(TestCluster cluster) : IAsyncDisposable
     public Task<SimulatedVolunteer[]> JoinAsync(int count, ClusterHost? instance = null) => Concurrent.SelectAsync(
         [.. Enumerable.Range(0, count)], _ => SimulatedVolunteer.JoinAsync(_http, () => instance ?? cluster.AnyHost()), default);
 
+    /// <summary>Has all volunteers work until a task has ended. Whenever none of them gets work, the clock skips two seconds.</summary>
+    public async Task WorkAsync(IReadOnlyList<SimulatedVolunteer> volunteers, Task until, int tasksPerRequest = 1)
+    {
+        while (!until.IsCompleted)
+        {
+            await Task.WhenAll(volunteers.Select(async volunteer =>
+            {
+                var hasWork = true;
+                while (hasWork && !until.IsCompleted) hasWork = await volunteer.WorkAsync(tasksPerRequest) > 0;
+            }));
+            await SkipIdleTimeAsync();
+        }
+    }
+
+    public async Task SkipIdleTimeAsync()
+    {
+        await Poll.ValueAsync(() => Storage.IsIdle, isIdle => isIdle);
+        cluster.Clock.Advance(TimeSpan.FromSeconds(2));
+    }
+
     public async ValueTask DisposeAsync()
     {
         _http.Dispose();

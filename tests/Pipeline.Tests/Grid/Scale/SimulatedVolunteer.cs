@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
@@ -29,6 +30,9 @@ internal sealed class SimulatedVolunteer(HttpClient http, Func<ClusterHost> rout
 
     /// <summary>The ids of the results whose reports were acknowledged.</summary>
     public HashSet<string> Acknowledged { get; } = [];
+
+    /// <summary>How many of its requests with reports each instance has served.</summary>
+    public ConcurrentDictionary<ClusterHost, int> ReportsTo { get; } = [];
 
     public static async Task<SimulatedVolunteer> JoinAsync(HttpClient http, Func<ClusterHost> route)
     {
@@ -85,6 +89,7 @@ internal sealed class SimulatedVolunteer(HttpClient http, Func<ClusterHost> rout
             if (instance.IsKilled || response.StatusCode == HttpStatusCode.ServiceUnavailable) continue;
             if (response.StatusCode == HttpStatusCode.NotFound) return null;
             Assert.True(response.IsSuccessStatusCode, $"{method} {path}: {response.StatusCode} {Encoding.UTF8.GetString(body)}");
+            if (path == "reports") ReportsTo.AddOrUpdate(instance, 1, (_, count) => count + 1);
             return body;
         }
     }
