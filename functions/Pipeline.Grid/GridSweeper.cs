@@ -10,6 +10,8 @@ namespace Pipeline.Grid;
 /// <summary>Removes files that no unit needs any more.</summary>
 internal sealed class GridSweeper(IObjectStore store, GridShards shards, ValidatedResults validated, TimeProvider time) : IRetainedRemains
 {
+    private const int FilesPerBatch = 5_000;
+
     // A job that is being split has touched its shared files within this time, or its units name them.
     private static readonly TimeSpan Untouched = TimeSpan.FromHours(1);
 
@@ -39,14 +41,17 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, Validat
     {
         var uploads = units.SelectMany(unit => unit.Results.Where(result => result is { HostId: not null, Content: null })
             .Select(result => GridFiles.Result(new ResultId(run.JobId, run.Run, unit.Setup.Number, result.Ordinal))));
-        return Concurrent.ForEachAsync(uploads, path => store.DeleteAsync(GridFiles.Container, path, cancellationToken), cancellationToken);
+        return DeleteAsync(uploads, cancellationToken);
     }
 
     /// <summary>Removes all that a closed job had, and shared files that no open job names.</summary>
     private async Task SweepAsync(string jobId, CancellationToken cancellationToken)
     {
         foreach (var folder in new[] { GridFiles.Inputs(jobId), GridFiles.Results(jobId), GridFiles.Uploads(jobId) })
-            await store.DeleteAllAsync(store.ListAsync(GridFiles.Container, folder, cancellationToken), cancellationToken);
+        {
+            await foreach (var files in store.ListAsync(GridFiles.Container, folder, cancellationToken).Chunk(FilesPerBatch))
+                await DeleteAsync(files.Select(file => file.Path), cancellationToken);
+        }
         await shards.ForEachAsync(shard => shard.DeleteLeftoverJournalsAsync(cancellationToken), cancellationToken);
         var named = (await shards.ExecuteAsync((t, _, _) => t.State.Jobs.Rows.SelectMany(j => j.Files).Select(f => f.Path).ToList(), cancellationToken)).SelectMany(f => f).ToHashSet(StringComparer.Ordinal);
         await foreach (var file in store.ListAsync(GridFiles.Container, GridFiles.Shared(""), cancellationToken))
@@ -55,4 +60,17 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, Validat
                 await store.DeleteAsync(GridFiles.Container, file.Path, cancellationToken);
         }
     }
+
+    // Among thousands of requests one may well fail, and a task has only a few attempts. So each file has a second one.
+    private Task DeleteAsync(IEnumerable<string> paths, CancellationToken ct) => Concurrent.ForEachAsync(paths, async path =>
+    {
+        try
+        {
+            await store.DeleteAsync(GridFiles.Container, path, ct);
+        }
+        catch (StorageException e) when (e.MayHeal)
+        {
+            await store.DeleteAsync(GridFiles.Container, path, ct);
+        }
+    }, ct);
 }

@@ -51,15 +51,17 @@ internal sealed class Journal
         await CommitAsync(t => t.Emit(new JournalUpdated(new JournalRow(Id, t.Now))));
     }
 
-    /// <summary>Runs a host's command, and waits until all that it has decided or seen is durable.</summary>
+    /// <summary>Runs a host's command. Its response must wait for <see cref="FlushAsync"/>.</summary>
     /// <exception cref="JournalClosedException">It is closed.</exception>
     public async Task<T> ExecuteAsync<T>(string hostId, Func<GridTransaction, T> decide)
     {
         if (View.PendingBytes > MaxPendingBytes) await SyncAsync();
-        var decided = View.Execute(hostId, decide);
-        if (View.End > Volatile.Read(ref _written)) await _writes.RunAsync();
-        return decided;
+        return View.Execute(hostId, decide);
     }
+
+    /// <summary>Waits until all entries so far are durable.</summary>
+    /// <inheritdoc cref="ExecuteAsync" path="/exception"/>
+    public Task FlushAsync() => View.End > Volatile.Read(ref _written) ? _writes.RunAsync() : Task.CompletedTask;
 
     /// <summary>Merges the entries into the log, and renews the stock of leased units.</summary>
     public Task SyncAsync() => _syncs.RunAsync();

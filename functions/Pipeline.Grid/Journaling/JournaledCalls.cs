@@ -34,9 +34,22 @@ internal sealed class JournaledCalls(Journal journal, PeerJournals peers, HostCo
 
     public async Task<T> ExecuteAsync<T>(HostKey host, Prerequisite[] prerequisites, Func<GridTransaction, T> decide, CancellationToken ct)
     {
-        foreach (var prerequisite in prerequisites) await peers.EnsureAsync(host.HostId, prerequisite).WaitAsync(ct);
-        var (decided, events) = await journal.ExecuteAsync(host.HostId, t => (decide(t), t.Events)).WaitAsync(ct);
-        foreach (var reported in events.OfType<ResultReported>()) wakeups.Need(reported.JobId);
-        return decided;
+        var pending = prerequisites.ToList();
+        while (true)
+        {
+            // Checked together with the decision, as the view may move at any time.
+            var (unmet, decided, events) = await journal.ExecuteAsync(host.HostId, t =>
+            {
+                var first = pending.Find(prerequisite => !prerequisite.IsMet(t.State, host.HostId));
+                return (first, first is null ? decide(t) : default, t.Events);
+            }).WaitAsync(ct);
+            if (unmet is null)
+            {
+                await journal.FlushAsync().WaitAsync(ct);
+                foreach (var reported in events.OfType<ResultReported>()) wakeups.Need(reported.JobId);
+                return decided!;
+            }
+            if (await peers.ReadUntilMetAsync(host.HostId, unmet).WaitAsync(ct)) pending.Remove(unmet);
+        }
     }
 }

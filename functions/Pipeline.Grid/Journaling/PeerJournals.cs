@@ -9,28 +9,38 @@ internal sealed class PeerJournals(Journal own, JournalStore store, Cancellation
     private Dictionary<string, Peer> _peers = [];
 
     /// <summary>Reads until the view meets a prerequisite, or has all on it that was acknowledged before this call.</summary>
-    public async Task EnsureAsync(string hostId, Prerequisite prerequisite)
+    /// <returns>True in the second case, in which more reads would not help.</returns>
+    public async Task<bool> ReadUntilMetAsync(string hostId, Prerequisite prerequisite)
     {
         Func<Task>[] cheapestFirst =
         [
-            () => CopyAsync(onlyExpected: true, peer => peer.JoinReadAsync()),
-            () => CopyAsync(onlyExpected: true, peer => peer.ReadAsync()),
-            own.RefreshAsync,
-            () => CopyAsync(onlyExpected: false, peer => peer.ReadAsync()),
-            // An entry leaves its file once the log has it.
-            own.RefreshAsync,
+            () => CopyExpectedAsync(peer => peer.JoinReadAsync()), () => CopyExpectedAsync(peer => peer.ReadAsync()), own.RefreshAsync,
+            CopyAllAsync,
         ];
         foreach (var read in cheapestFirst)
         {
-            if (own.View.Read(t => t.State.Hosts.Find(hostId) is { } host && prerequisite.IsMet(t.State, host))) return;
+            if (own.View.Read(t => prerequisite.IsMet(t.State, hostId))) return false;
             await read();
         }
+        return true;
 
-        async Task CopyAsync(bool onlyExpected, Func<Peer, Task<JournalFile>> read)
+        async Task CopyExpectedAsync(Func<Peer, Task<JournalFile>> read)
         {
-            var peers = own.View.Read(t => Select(
-                t.State, id => !onlyExpected || t.State.Hosts.Find(hostId) is null || prerequisite.ExpectsIn(t.State, id)));
-            foreach (var entry in (await Task.WhenAll(peers.Select(read))).SelectMany(file => file.EntriesOf(hostId)))
+            var peers = own.View.Read(t => Select(t.State, id => t.State.Hosts.Find(hostId) is null || prerequisite.ExpectsIn(t.State, id)));
+            Copy(await Task.WhenAll(peers.Select(read)));
+        }
+
+        async Task CopyAllAsync()
+        {
+            var files = await Task.WhenAll(own.View.Read(t => Select(t.State, _ => true)).Select(peer => peer.ReadAsync()));
+            // An entry leaves its file once the log has it, and those that stay may depend on it.
+            await own.RefreshAsync();
+            Copy(files);
+        }
+
+        void Copy(JournalFile[] files)
+        {
+            foreach (var entry in files.SelectMany(file => file.EntriesOf(hostId)))
             {
                 if (entry is RegistrationEntry || (entry is ResultEntry result && prerequisite.Needs(result))) own.View.Add(entry);
             }

@@ -8,7 +8,9 @@ namespace Pipeline.Grid.Journaling;
 /// <summary>What a view must know before it decides a host's call, as the host's earlier calls may have gone to other instances.</summary>
 internal abstract record Prerequisite
 {
-    public abstract bool IsMet(GridState state, HostRow host);
+    public bool IsMet(GridState state, string hostId) => state.Hosts.Find(hostId) is { } host && IsMet(state, host);
+
+    protected abstract bool IsMet(GridState state, HostRow host);
 
     /// <summary>Whether an entry about the host may help to meet it.</summary>
     public virtual bool Needs(ResultEntry entry) => false;
@@ -19,13 +21,13 @@ internal abstract record Prerequisite
     /// <summary>Only the host itself.</summary>
     public sealed record Registration : Prerequisite
     {
-        public override bool IsMet(GridState state, HostRow host) => true;
+        protected override bool IsMet(GridState state, HostRow host) => true;
     }
 
     /// <summary>That a banned host has been readmitted.</summary>
     public sealed record Admission : Prerequisite
     {
-        public override bool IsMet(GridState state, HostRow host) => !host.Banned;
+        protected override bool IsMet(GridState state, HostRow host) => !host.Banned;
 
         public override bool ExpectsIn(GridState state, string journal) => false;
     }
@@ -36,7 +38,7 @@ internal abstract record Prerequisite
         public static Recipients Of(IEnumerable<string> resultIds) =>
             new(resultIds.SelectMany(text => ResultId.TryParse(text, out var id) ? new[] { id } : []).ToHashSet());
 
-        public override bool IsMet(GridState state, HostRow host) => Results.All(id => IsKnown(state, id));
+        protected override bool IsMet(GridState state, HostRow host) => Results.All(id => IsKnown(state, id));
 
         public override bool Needs(ResultEntry entry) => Results.Contains(entry.Id);
 
@@ -56,8 +58,8 @@ internal abstract record Prerequisite
     /// <summary>The reports of the results that the host no longer holds. Without them, those count as lost.</summary>
     public sealed record Reports(HashSet<string> Held) : Prerequisite
     {
-        public override bool IsMet(GridState state, HostRow host) => !HostCommands.Missing(state, host.Key.HostId, Held).Any();
+        protected override bool IsMet(GridState state, HostRow host) => !HostCommands.Missing(state, host.Key.HostId, Held).Any();
 
-        public override bool Needs(ResultEntry entry) => entry is not SendEntry;
+        public override bool Needs(ResultEntry entry) => true;
     }
 }

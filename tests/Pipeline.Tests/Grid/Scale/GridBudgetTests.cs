@@ -62,10 +62,10 @@ public sealed class GridBudgetTests(ITestOutputHelper output)
     private async Task<double> ResultsPerRoundTripAsync(int instances, bool isSticky)
     {
         await using var grid = await GridCluster.StartAsync(instances);
-        await grid.SubmitAsync("job", units: 2_000 * instances);
+        await grid.SubmitAsync("job", units: 1_500 * instances);
         var groups = await Task.WhenAll(grid.Cluster.Hosts.Select(host => grid.JoinAsync(VolunteersPerInstance, isSticky ? host : null)));
         var volunteers = groups.SelectMany(group => group).ToList();
-        grid.Storage.Latency = TimeSpan.FromMilliseconds(50);
+        grid.Storage.Latency = TimeSpan.FromMilliseconds(100);
         var measured = MeasureAsync();
         await grid.WorkAsync(volunteers, measured);
         var (shares, roundTrips) = await measured;
@@ -83,7 +83,7 @@ public sealed class GridBudgetTests(ITestOutputHelper output)
         {
             var warm = await ReachAsync(300);
             grid.Storage.TakeRequests();
-            var end = await ReachAsync(1_500);
+            var end = await ReachAsync(1_100);
             return ([.. end.Zip(warm, (after, before) => after - before)], StorageRequest.InSequence(grid.Storage.TakeRequests()));
         }
     }

@@ -14,6 +14,7 @@ namespace Pipeline.Tests.Grid.Scale;
 /// <summary>A volunteer with one host, which squares numbers in no time. It repeats a request whose instance has failed.</summary>
 internal sealed class SimulatedVolunteer(HttpClient http, Func<ClusterHost> route)
 {
+    private readonly HashSet<string> _acknowledged = [];
     private string _token = "none";
 
     public string HostId { get; private set; } = "";
@@ -27,9 +28,6 @@ internal sealed class SimulatedVolunteer(HttpClient http, Func<ClusterHost> rout
     public bool ReportsTwice { get; set; }
 
     public List<Assignment> Received { get; } = [];
-
-    /// <summary>The ids of the results whose reports were acknowledged.</summary>
-    public HashSet<string> Acknowledged { get; } = [];
 
     /// <summary>How many of its requests with reports each instance has served.</summary>
     public ConcurrentDictionary<ClusterHost, int> ReportsTo { get; } = [];
@@ -47,6 +45,7 @@ internal sealed class SimulatedVolunteer(HttpClient http, Func<ClusterHost> rout
     public async Task<int> WorkAsync(int tasks = 1)
     {
         var work = (await PostAsync<WorkAnswer>("work", GridRuns.Ask(tasks))).Assignments.Select(signed => signed.Assignment).ToList();
+        Assert.DoesNotContain(work, task => _acknowledged.Contains(task.ResultId));
         Received.AddRange(work);
         var request = new ReportRequest([.. (await Task.WhenAll(work.Select(ComputeAsync))).OfType<ResultReport>()]);
         if (request.Reports.Count == 0) return 0;
@@ -54,8 +53,10 @@ internal sealed class SimulatedVolunteer(HttpClient http, Func<ClusterHost> rout
             Enumerable.Range(0, ReportsTwice ? 2 : 1).Select(_ => PostAsync<ReportAnswers>("reports", request)));
         foreach (var answer in responses.SelectMany(response => response.Answers))
         {
+            // A repeated report may come when the file has been assimilated and deleted.
+            if (Uploads && answer.Reason?.StartsWith("No file", StringComparison.Ordinal) == true) continue;
             Assert.True(answer.State != ReportAnswer.Refused, answer.ToString());
-            if (answer.State != ReportAnswer.TooLate) Acknowledged.Add(answer.ResultId);
+            if (answer.State != ReportAnswer.TooLate) _acknowledged.Add(answer.ResultId);
         }
         return request.Reports.Count;
     }
