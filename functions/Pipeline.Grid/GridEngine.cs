@@ -66,7 +66,7 @@ public sealed class GridEngine
         var hasFailed = tally.Failed > shape.MaxFailedUnits;
         var isLast = tally.Assimilated + ready.Count == shape.Units || hasFailed;
         var isFull = ready.Count >= Math.Min(_settings.UnitsPerFile, Math.Max(1, _settings.LiveUnits / 2));
-        var isDue = shape.Table is not null && views.Any(v => v!.Ready.Count > 0 && v.SinceLastPart >= OutputTable.CommitInterval);
+        var isDue = shape.Table is not null && views.Any(v => v!.IsCommitDue);
         var assimilate = isFull || isLast || isDue ? ready.Take(_settings.UnitsPerFile).ToList() : [];
         var validate = views.SelectMany(v => v!.Validate).Order().Take(UnitsToValidate).ToList();
         var standstill = tally.InProgress + validate.Count + assimilate.Count == 0 ? views.Select(v => v!.Standstill).FirstOrDefault(reason => reason is not null) : null;

@@ -1,3 +1,4 @@
+using Pipeline.Grid.Assimilation;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Grid.State;
 using Pipeline.Grid.Units;
@@ -11,8 +12,8 @@ internal sealed record ShardView(Tally Tally, IReadOnlyList<int> Validate, IRead
     /// <summary>The host and deadline that the job waits for, once all units have been sent.</summary>
     public string? Awaited { get; init; }
 
-    /// <summary>The time since a part last took units of this shard.</summary>
-    public TimeSpan SinceLastPart { get; init; }
+    /// <summary>Whether an output table is due its next part. Failed units alone start none: a result's files have no gaps.</summary>
+    public bool IsCommitDue { get; init; }
 
     /// <returns>Null where the job is not open.</returns>
     public static ShardView? Of(GridTransaction transaction, JobRun run)
@@ -25,7 +26,8 @@ internal sealed record ShardView(Tally Tally, IReadOnlyList<int> Validate, IRead
         return new ShardView(transaction.State.TallyOf(job), validate, [.. index.AwaitingAssimilation], index.Deadlines.Count == 0 ? null : index.Deadlines.Min.At, Scheduling.Standstill.Reason(transaction.State, job, transaction.Now))
         {
             Awaited = Stragglers.Awaited(transaction.State, job),
-            SinceLastPart = transaction.Now - job.AssimilatedAt,
+            IsCommitDue = transaction.Now - job.AssimilatedAt >= OutputTable.CommitInterval
+                && Validated(transaction, run.JobId).Units.Count > 0,
         };
     }
 

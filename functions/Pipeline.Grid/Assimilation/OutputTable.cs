@@ -29,6 +29,8 @@ internal sealed class OutputTable(IObjectStore store, DatasetCatalog catalog, Ta
     /// <returns>False if the table has a later part, which may have rows of <paramref name="rest"/>.</returns>
     public async Task<bool> TryFinishAsync(JobRun run, GridSpec spec, List<PartReport> parts, PartReport? rest, CancellationToken ct)
     {
+        // This may be the request of any reader of the result, who must not become the table's owner.
+        using var asOwner = AccessContext.Enter(async token => (await JobOwnerFile.FindAsync(store, run.JobId, token))?.Owner);
         var stored = VersionOf(await tables.FindLogAsync(spec.Output!.Name, ct), run);
         foreach (var (part, report) in parts.Index().Where(part => part.Index > stored))
             await AddAsync(run, spec, part, report, ct);

@@ -26,7 +26,8 @@ internal sealed class PeerJournals(Journal own, JournalStore store, Cancellation
 
         async Task CopyExpectedAsync(Func<Peer, Task<JournalFile>> read)
         {
-            var peers = own.View.Read(t => Select(t.State, id => t.State.Hosts.Find(hostId) is null || prerequisite.ExpectsIn(t.State, id)));
+            var peers = own.View.Read(t =>
+                Select(t.State, id => t.State.Hosts.Find(hostId) is null || prerequisite.ExpectsIn(t.State, id)));
             Copy(await Task.WhenAll(peers.Select(read)));
         }
 

@@ -80,7 +80,8 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
         CallAsync(host, [Prerequisite.Recipients.Of([resultId])], t => Open(t, host, resultId), ct);
 
     private async Task<T> CallAsync<T>(HostKey host, Prerequisite[] prerequisites, Func<GridTransaction, T> decide, CancellationToken ct) =>
-        await (await shards.OfHostAsync(host.HostId, ct)).Calls.RouteAsync(calls => calls.ExecuteAsync(host, prerequisites, decide, ct), ct);
+        await (await shards.OfHostAsync(host.HostId, ct)).Calls
+            .RouteAsync(calls => calls.ExecuteAsync(host, prerequisites, decide, ct), ct);
 
     // A result whose deadline has passed may still be handed in while its unit is undecided.
     private static Assignment? Open(GridTransaction transaction, HostKey host, string resultId) =>

@@ -1,4 +1,3 @@
-using Pipeline.Api;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 

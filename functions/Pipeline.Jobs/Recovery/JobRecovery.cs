@@ -61,6 +61,8 @@ internal sealed class JobRecovery(IEnumerable<IJobKind> kinds, IObjectStore stor
         {
             // A run commits once, however often its tasks are repeated.
             "batch" or "scoring" or "command" or "subject" or "totals" or WorkflowSpec.Kind => sameRun,
+            // A new run would add the rows again that its table has so far.
+            "grid" when await HasOutputAsync(input.Id, ct) => null,
             // These append to no table, and delete their working files as they go.
             "training" or "evaluation" or "simulation" or "grid" => newRun,
             // It takes the files that still wait. After a commit those are later ones, which must not replace the table again.
@@ -89,4 +91,8 @@ internal sealed class JobRecovery(IEnumerable<IJobKind> kinds, IObjectStore stor
         await store.TryReadAllAsync(JobFiles.Container, JobFiles.Spec(id), ct) is not { } spec
         || (JobSpec.Parse(spec, null).Document.TryGetProperty("replace", out var replace)
             && replace.ValueKind == JsonValueKind.True);
+
+    private async Task<bool> HasOutputAsync(string id, CancellationToken ct) =>
+        await store.TryReadAllAsync(JobFiles.Container, JobFiles.Spec(id), ct) is { } spec
+        && JobSpec.Parse(spec, null).Document.TryGetProperty("output", out var output) && output.ValueKind != JsonValueKind.Null;
 }

@@ -1,4 +1,6 @@
 using System.Net;
+using Pipeline.Grid;
+using Pipeline.Grid.Assimilation;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Grid.Scale;
@@ -42,6 +44,36 @@ public sealed class OutputTableTests
 
         Assert.Equal(5, await RowsAsync(hub));
         Assert.False(IsMarkedComplete(hub));
+    }
+
+    [Fact]
+    public async Task Job_WhoseUnitFailsBetweenTwoCommits_NumbersItsFilesWithoutAGap()
+    {
+        await using var hub = new GridHub();
+        hub.WhileWaiting = () => hub.WorkAsync(GridRuns.Host(0), unit => unit == 1 ? [0] : SquareApplication.Answer(unit), tasks: 1);
+
+        var output = await hub.RunAsync(units: 4, Output + """, "minQuorum": 1, "maxErrorResults": 0""");
+
+        Assert.Equal(output.Files, (output with { Files = [output.Files[0]] }).AllFiles());
+    }
+
+    [Fact]
+    public async Task Rest_AndThePartThatHasItsUnits_AreNeverBothAdded()
+    {
+        await using var hub = new GridHub();
+        hub.WhileWaiting = () => hub.WorkAsync(GridRuns.Host(0), SquareApplication.Answer, tasks: 1);
+        var files = (await hub.RunAsync(units: 2, """, "output": "other", "minQuorum": 1""")).Files;
+        var (part, rest) = (new PartReport(files[0], 1, 1, null), new PartReport(files[1], 1, 1, null));
+        var spec = hub.Service<GridEngine>().Read(await hub.Service<JobSpecs>().ReadAsync("job", default));
+        spec = spec with { Output = new DatasetTarget("squares", DatasetTarget.Append, "output") };
+        var (table, partFirst, restFirst) = (hub.Service<OutputTable>(), new JobRun("a", "r"), new JobRun("b", "r"));
+
+        await table.AddAsync(partFirst, spec, 0, part, default);
+        Assert.False(await table.TryFinishAsync(partFirst, spec, [], rest, default));
+        Assert.True(await table.TryFinishAsync(restFirst, spec, [], rest, default));
+        await table.AddAsync(restFirst, spec, 0, part, default);
+
+        Assert.Equal(2, await RowsAsync(hub));
     }
 
     [Theory, Trait("Tier", "Full")]

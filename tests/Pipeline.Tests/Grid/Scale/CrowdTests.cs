@@ -72,7 +72,8 @@ public sealed class CrowdTests(ITestOutputHelper output)
         {
             var folder = folders[kill % folders.Length];
             using var held = grid.Storage.Hold(
-                request => request.Method == "PUT" && request.Path.StartsWith(folder, StringComparison.Ordinal), skipped: kill == 0 ? 4 : 1);
+                request => request.Method == "PUT" && request.Path.StartsWith(folder, StringComparison.Ordinal),
+                skipped: kill == 0 ? 4 : 1);
             Assert.Same(held.Sent, await Task.WhenAny(held.Sent, job));
             await grid.Cluster.RestartAsync(await held.Sent);
         }

@@ -8,7 +8,7 @@ using Pipeline.Tests.InProcess;
 
 namespace Pipeline.Tests.Grid.Scale;
 
-/// <summary>A test cluster that runs jobs of squares with a quorum of two. It has no rate limits: all volunteers share an address.</summary>
+/// <summary>A test cluster for jobs of squares with a quorum of two. It has no rate limits: all volunteers share an address.</summary>
 internal sealed class GridCluster(TestCluster cluster) : IAsyncDisposable
 {
     private static readonly GridLimitSettings s_limits = new(1e6, 1e6, 1e6, 10_000, 0, 10_000, 1_000, BehindAzure: false);

@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
-using Pipeline.Api;
 using Pipeline.Grid.Applications;
 using Pipeline.Grid.Wire;
 using Pipeline.Storage;

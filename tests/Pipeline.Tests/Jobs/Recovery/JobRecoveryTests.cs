@@ -118,6 +118,21 @@ public sealed class JobRecoveryTests(StoppingApp app) : IClassFixture<StoppingAp
         AssertRestarted(await app.RunAsync(_id, spec, new Stop(activity)));
 
     [Fact]
+    public async Task Grid_WithAnOutputTable_IsNotRestarted()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(app.Root, "store", "datasets", "genes")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "g.fasta"), $">g\n{new string('A', 200)}\n");
+        var spec = $$"""
+            "kind": "grid", "application": "alignment", "output": "{{_id}}",
+            "parameters": { "reference": "genes/g.fasta", "reads": { "count": 1, "length": 30 } }
+            """;
+
+        var job = await app.RunAsync(_id, spec, new Stop("SplitGrid"));
+
+        Assert.Equal(JobRestarts.Stopped.Message, job.Error?.Message);
+    }
+
+    [Fact]
     public async Task Job_StoppedAgainAndAgain_FailsAfterThreeRestarts()
     {
         var job = await app.RunAsync(_id, Small, [.. Enumerable.Repeat(new Stop("PlanBatch"), 4)]);
