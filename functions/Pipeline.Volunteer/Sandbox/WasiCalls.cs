@@ -56,8 +56,9 @@ internal sealed partial class WasiCalls(IReadOnlyList<string> arguments, ReadOnl
     /// <summary>Gives a module what it asks for.</summary>
     public void Define(Linker linker, Module module)
     {
-        Refuse(linker, module);
+        // First, as a module may import a function twice.
         linker.AllowShadowing = true;
+        Refuse(linker, module);
         linker.DefineFunction(Preview1, "args_sizes_get", (Caller caller, int count, int size) => Answer(caller, memory =>
         {
             memory.WriteInt32(At(count), _arguments.Length);
