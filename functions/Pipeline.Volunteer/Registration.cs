@@ -27,11 +27,6 @@ internal sealed class Registration(GridClient client, VolunteerFolder folder, Vo
         if (identity is { HostToken: { } known, ProjectKey: { } pinned })
         {
             client.UseToken(known);
-            await retry.UntilAnsweredAsync(async token =>
-            {
-                await client.PutHostAsync(new HostRequest(Facts()), token);
-                return true;
-            }, cancellationToken);
             return (identity, Trusted(pinned), false);
         }
         client.UseToken(identity.VolunteerToken);
@@ -45,6 +40,10 @@ internal sealed class Registration(GridClient client, VolunteerFolder folder, Vo
         client.UseToken(host.Token);
         return (identity, key, true);
     }
+
+    /// <summary>Sends the current details of a host that an earlier run registered.</summary>
+    public Task UpdateAsync(CancellationToken cancellationToken) =>
+        retry.UntilDoneAsync(token => client.PutHostAsync(new HostRequest(Facts()), token), cancellationToken);
 
     /// <summary>What this machine is and offers.</summary>
     public HostFacts Facts() => new(

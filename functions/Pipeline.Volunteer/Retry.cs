@@ -6,6 +6,14 @@ namespace Pipeline.Embedded.Volunteer;
 /// <param name="away">Told of each failed attempt and the pause behind it; of null when the server is back.</param>
 internal sealed class Retry(VolunteerSettings settings, Random random, Action<(ServerAwayException Fault, TimeSpan Pause)?> away)
 {
+    /// <inheritdoc cref="UntilAnsweredAsync{T}"/>
+    public Task UntilDoneAsync(Func<CancellationToken, Task> attempt, CancellationToken cancellationToken) =>
+        UntilAnsweredAsync(async token =>
+        {
+            await attempt(token);
+            return true;
+        }, cancellationToken);
+
     /// <summary>Does it until the server has answered.</summary>
     /// <exception cref="ServerRefusedException">That was its answer.</exception>
     public async Task<T> UntilAnsweredAsync<T>(Func<CancellationToken, Task<T>> attempt, CancellationToken cancellationToken)

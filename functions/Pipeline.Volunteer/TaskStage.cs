@@ -4,6 +4,7 @@ namespace Pipeline.Embedded.Volunteer;
 internal enum TaskStage
 {
     Fetching,
+    Queued,
     Running,
     Uploading,
     Reporting,

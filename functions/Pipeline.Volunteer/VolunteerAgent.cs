@@ -22,6 +22,7 @@ internal sealed class VolunteerAgent : IDisposable
     private readonly Random _random;
     private readonly Retry _retry;
     private readonly WorkFiles _files;
+    private readonly WorkBuffer _buffer;
     private readonly TaskRunner _runner;
     private readonly ResultSender _sender;
     private readonly ConcurrentDictionary<string, HeldTask> _held = new(StringComparer.Ordinal);
@@ -45,6 +46,7 @@ internal sealed class VolunteerAgent : IDisposable
         _computing = new SemaphoreSlim(settings.Tasks);
         _retry = new Retry(settings, _random, Away);
         _files = new WorkFiles(client, folder, settings);
+        _buffer = new WorkBuffer(settings);
         _runner = new TaskRunner(settings, pause);
         _sender = new ResultSender(client);
     }
@@ -70,8 +72,9 @@ internal sealed class VolunteerAgent : IDisposable
             // First, so that no task starts while it is not allowed.
             if (_settings.Conditions is { } conditions)
                 loops = [conditions.WatchAsync(_pause, _tell, _settings.Time, ending)];
+            loops = [.. loops, WatchPauseFileAsync(ending)];
             await StartAsync(ending);
-            loops = [.. loops, WorkAsync(ending), ReportAsync(ending), HeartbeatsAsync(ending), WatchPauseFileAsync(ending)];
+            loops = [.. loops, WorkAsync(ending), ReportAsync(ending), HeartbeatsAsync(ending)];
             // None of them ends but by what it throws.
             await await Task.WhenAny([.. loops, _fault.Task]);
         }
@@ -99,11 +102,12 @@ internal sealed class VolunteerAgent : IDisposable
 
     private async Task StartAsync(CancellationToken cancellationToken)
     {
-        var (identity, key, isNew) = await new Registration(_client, _folder, _settings, _retry).EnsureAsync(cancellationToken);
+        var registration = new Registration(_client, _folder, _settings, _retry);
+        var (identity, key, isNew) = await registration.EnsureAsync(cancellationToken);
         if (isNew)
             _tell(new VolunteerEvent("registered", $"Registered with {_client.Address} as volunteer {identity.VolunteerId}, host {identity.HostId}; its key is {key.Fingerprint}"));
         _trust = new ProjectTrust(key, identity.HostId!, _applications, _settings);
-        foreach (var task in _folder.Load())
+        foreach (var task in _folder.Load().OrderBy(task => task.Assignment.Deadline))
         {
             if (Refusal(task.Signed) is null)
                 Live(task, refusal: null);
@@ -111,6 +115,9 @@ internal sealed class VolunteerAgent : IDisposable
                 VolunteerFolder.Remove(task);
         }
         _state = "working";
+        // Last, so that the stored tasks run while the server cannot be reached.
+        if (!isNew)
+            await registration.UpdateAsync(cancellationToken);
     }
 
     private async Task WorkAsync(CancellationToken cancellationToken)
@@ -119,7 +126,7 @@ internal sealed class VolunteerAgent : IDisposable
         while (true)
         {
             await _pause.WaitAsync(cancellationToken);
-            var free = _settings.Tasks - _held.Values.Count(task => task.Stage <= TaskStage.Running);
+            var free = Math.Min(MostHeld - _held.Count, _buffer.TasksWanted(Unfinished()));
             if (free <= 0 || Remaining() <= 0)
             {
                 await _slotFreed.WaitAsync(cancellationToken);
@@ -152,11 +159,10 @@ internal sealed class VolunteerAgent : IDisposable
 
     private WorkRequest Ask(int tasks, IReadOnlyList<ApplicationVersion> trusted) => new(
         tasks * 3_600.0 * _settings.CpuShare, tasks, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Math.Max(1, _settings.Tasks),
-        FreeDisk(), trusted, _folder.CachedFiles(), [.. _held.Keys], _settings.WorkWait.TotalSeconds);
+        _buffer.FreeDisk([.. _held.Values]), trusted, _folder.CachedFiles(), [.. _held.Keys], _settings.WorkWait.TotalSeconds);
 
-    // Running tasks may fill their scratch folders. Shared files do not count, as the next task probably has the same.
-    private long FreeDisk() => Math.Max(0, _settings.DiskBytes - _held.Values.Where(task => task.Outcome is null)
-        .Sum(task => Math.Max(0, task.Assignment.DiskBytes - task.Assignment.SharedFiles.Sum(file => file.Length))));
+    private List<Assignment> Unfinished() =>
+        [.. _held.Values.Where(task => task.Stage <= TaskStage.Running).Select(task => task.Assignment)];
 
     // Tasks that may still be taken up before the wanted number of results is reached.
     private int Remaining() => _settings.Count is { } count ? count - _reported - _held.Count : int.MaxValue;
@@ -232,23 +238,32 @@ internal sealed class VolunteerAgent : IDisposable
 
     private async Task ComputeAsync(HeldTask task, CancellationToken cancellationToken)
     {
-        // The server may send more than there is room for: what another disk had lost, or what an earlier run with more tasks left.
-        await _computing.WaitAsync(cancellationToken);
         try
         {
-            var application = _trust!.Check(task.Signed);
-            task.Stage = TaskStage.Fetching;
-            var payload = await _retry.UntilAnsweredAsync(token => _files.FetchAsync(task, Needed(), token), cancellationToken);
-            task.Stage = TaskStage.Running;
-            var continued = File.Exists(task.CheckpointPath) ? " from its checkpoint" : "";
-            _tell(new VolunteerEvent("started", $"{task.Id} started{continued}: {application.Name}, {task.Assignment.UnitName}", task.Id));
-            await _runner.RunAsync(task, application, payload, cancellationToken);
-            _tell(new VolunteerEvent("finished", $"{task.Id} {(task.Outcome!.Success ? $"finished in {task.Outcome.CpuSeconds:0.0} s" : $"failed: {task.Outcome.Error}")}", task.Id));
+            await _retry.UntilDoneAsync(token => _files.DownloadAsync(task, Needed, token), cancellationToken);
+            task.Stage = TaskStage.Queued;
+            await RunInTurnAsync(task, cancellationToken);
         }
         catch (Exception e) when (e is UntrustedWorkException || (e is ServerRefusedException { IsOfIdentity: false }))
         {
             _tell(new VolunteerEvent("refused", $"{task.Id} was rejected: {e.Message}", task.Id));
             task.End(TaskOutcome.Failed(e.Message), default);
+        }
+    }
+
+    private async Task RunInTurnAsync(HeldTask task, CancellationToken cancellationToken)
+    {
+        await _computing.WaitAsync(cancellationToken);
+        try
+        {
+            var application = _trust!.Check(task.Signed);
+            var payload = await _retry.UntilAnsweredAsync(token => _files.OpenAsync(task, Needed, token), cancellationToken);
+            task.Stage = TaskStage.Running;
+            var continued = File.Exists(task.CheckpointPath) ? " from its checkpoint" : "";
+            _tell(new VolunteerEvent("started", $"{task.Id} started{continued}: {application.Name}, {task.Assignment.UnitName}", task.Id));
+            await _runner.RunAsync(task, application, payload, cancellationToken);
+            _buffer.Record(task.Assignment, task.Outcome!);
+            _tell(new VolunteerEvent("finished", $"{task.Id} {(task.Outcome!.Success ? $"finished in {task.Outcome.CpuSeconds:0.0} s" : $"failed: {task.Outcome.Error}")}", task.Id));
         }
         finally
         {

@@ -30,10 +30,14 @@ internal sealed class VolunteerOptions(string defaultFolder)
     private readonly Option<bool> _noModules =
         new("--no-modules") { Description = "Run only built-in applications, no WebAssembly modules" };
     private readonly Option<bool> _untilIdle = new("--until-idle") { Description = "Stop when there is no more work" };
+    private readonly Option<int?> _buffer =
+        Number("--buffer", "HOURS", "Download this much work ahead, to compute while offline [default: none]", 240);
+    private readonly Option<bool> _normalPriority = new("--normal-priority") { Description = "Do not lower the process's priority" };
 
     public IEnumerable<Option> All =>
     [
         _name, _cpu, _tasks, _folder, _disk, _hours, _idle, _battery, _pauseFile, _projectKey, _checkpoint, _count, _noModules, _untilIdle,
+        _buffer, _normalPriority,
     ];
 
     /// <summary>The applications that the volunteer accepts.</summary>
@@ -51,6 +55,8 @@ internal sealed class VolunteerOptions(string defaultFolder)
             Name = DisplayName(parsed.GetValue(_name) ?? variable("USER") ?? variable("USERNAME")),
             Tasks = parsed.GetValue(_tasks) ?? Environment.ProcessorCount,
             CpuShare = Share(parsed.GetValue(_cpu)),
+            KeepsPriority = parsed.GetValue(_normalPriority),
+            Buffer = TimeSpan.FromHours(parsed.GetValue(_buffer) ?? 0),
             Conditions = ReadConditions(parsed, new Machine(defaults.Time, "/", variable)),
             PauseFile = parsed.GetValue(_pauseFile) is { } file ? Path.GetFullPath(file, workingFolder) : null,
             ProjectKey = Fingerprint(parsed.GetValue(_projectKey)),

@@ -16,6 +16,9 @@ internal sealed class VolunteerProgram(IReadOnlyList<IGridApplication> applicati
     private readonly VolunteerOptions _options = new("a folder per project, in the user's application data");
     private readonly Option<string> _url = new("--url") { Description = "The project's address", HelpName = "URL", Required = true };
 
+    /// <summary>Lowers the priority, where the process is the program's own. It is given a way to warn.</summary>
+    public Action<Action<string>>? LowerPriority { get; init; }
+
     /// <returns>The exit code.</returns>
     public async Task<int> RunAsync(string[] args, CancellationToken interrupted)
     {
@@ -55,6 +58,8 @@ internal sealed class VolunteerProgram(IReadOnlyList<IGridApplication> applicati
     private async Task<int> WorkAsync(
         VolunteerSettings settings, VolunteerFolder folder, List<IGridApplication> accepted, CancellationToken interrupted)
     {
+        if (!settings.KeepsPriority)
+            LowerPriority?.Invoke(error.WriteLine);
         var lines = TextWriter.Synchronized(output);
         using var client = GridClient.Create(settings.Url, settings.Time);
         using var agent = new VolunteerAgent(

@@ -14,6 +14,12 @@ internal sealed record VolunteerSettings(Uri Url, string Folder)
     /// <summary>The share of each task's processor that is used, above 0 to 1.</summary>
     public double CpuShare { get; init; } = 1;
 
+    /// <summary>Whether the process keeps its priority, instead of taking the lowest.</summary>
+    public bool KeepsPriority { get; init; }
+
+    /// <summary>How long the downloaded work should last without the server.</summary>
+    public TimeSpan Buffer { get; init; }
+
     /// <summary>While a file of this name exists, nothing is computed; null for none.</summary>
     public string? PauseFile { get; init; }
 

@@ -7,35 +7,24 @@ namespace Pipeline.Embedded.Volunteer;
 internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, VolunteerSettings settings) : IDisposable
 {
     private readonly SemaphoreSlim _gate = new(1);
+    private readonly SemaphoreSlim _verifying = new(1);
 
-    /// <summary>Brings everything here.</summary>
+    /// <summary>Downloads the files that are missing. A task that has them all does not wait for the downloads of others.</summary>
     /// <param name="task">The task, which was found trustworthy.</param>
-    /// <param name="needed">Hashes of the shared files that any task here needs.</param>
+    /// <param name="needed">Returns the hashes of the shared files that any task here needs.</param>
     /// <param name="cancellationToken">Stops; what has come is kept.</param>
     /// <exception cref="UntrustedWorkException">What came is not what was signed.</exception>
-    public async Task<UnitPayload> FetchAsync(HeldTask task, IReadOnlySet<string> needed, CancellationToken cancellationToken)
+    public async Task DownloadAsync(HeldTask task, Func<IReadOnlySet<string>> needed, CancellationToken cancellationToken)
     {
+        if (FilesOf(task).All(file => File.Exists(file.LocalPath)))
+            return;
         await _gate.WaitAsync(cancellationToken);
         try
         {
             var work = task.Assignment;
-            folder.Trim(settings.DiskBytes - Math.Max(work.DiskBytes, work.SharedFiles.Sum(file => file.Length)), needed);
-            var paths = new Dictionary<string, string>(StringComparer.Ordinal);
-            foreach (var file in work.SharedFiles)
-            {
-                var path = folder.FilePath(file.Sha256);
-                await FetchAsync(file.Path, path, file.Sha256, file.Length, cancellationToken);
-                File.SetLastAccessTimeUtc(path, settings.Time.GetUtcNow().UtcDateTime);
-                paths[file.Name] = path;
-            }
-            await FetchAsync(work.InputPath, task.InputPath, work.InputSha256, settings.MaxInputBytes, cancellationToken);
-            return new UnitPayload(work.UnitName, await PortableFile.ReadAllBytesAsync(task.InputPath, cancellationToken), paths)
-            {
-                MemoryBytes = work.MemoryBytes,
-                MaxResultBytes = work.MaxResultBytes,
-                DiskBytes = work.DiskBytes,
-                ScratchFolder = Path.Combine(task.Folder, "scratch"),
-            };
+            folder.Trim(settings.DiskBytes - Math.Max(work.DiskBytes, work.SharedFiles.Sum(file => file.Length)), needed());
+            foreach (var file in FilesOf(task).Where(file => !File.Exists(file.LocalPath)))
+                await FetchAsync(file.RemotePath, file.LocalPath, file.Sha256, file.MaxBytes, cancellationToken);
         }
         finally
         {
@@ -43,17 +32,57 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
         }
     }
 
-    public void Dispose() => _gate.Dispose();
+    /// <summary>Verifies a task's files, as a disk may have corrupted them since their download, and reads its input.</summary>
+    /// <inheritdoc cref="DownloadAsync"/>
+    public async Task<UnitPayload> OpenAsync(HeldTask task, Func<IReadOnlySet<string>> needed, CancellationToken cancellationToken)
+    {
+        await DeleteCorruptAsync(task, cancellationToken);
+        await DownloadAsync(task, needed, cancellationToken);
+        var (work, paths) = (task.Assignment, new Dictionary<string, string>(StringComparer.Ordinal));
+        foreach (var file in work.SharedFiles)
+        {
+            paths[file.Name] = folder.FilePath(file.Sha256);
+            File.SetLastAccessTimeUtc(paths[file.Name], settings.Time.GetUtcNow().UtcDateTime);
+        }
+        return new UnitPayload(work.UnitName, await PortableFile.ReadAllBytesAsync(task.InputPath, cancellationToken), paths)
+        {
+            MemoryBytes = work.MemoryBytes,
+            MaxResultBytes = work.MaxResultBytes,
+            DiskBytes = work.DiskBytes,
+            ScratchFolder = Path.Combine(task.Folder, "scratch"),
+        };
+    }
+
+    public void Dispose()
+    {
+        _gate.Dispose();
+        _verifying.Dispose();
+    }
+
+    private IEnumerable<(string RemotePath, string LocalPath, string Sha256, long MaxBytes)> FilesOf(HeldTask task) =>
+        task.Assignment.SharedFiles.Select(file => (file.Path, folder.FilePath(file.Sha256), file.Sha256, file.Length))
+            .Append((task.Assignment.InputPath, task.InputPath, task.Assignment.InputSha256, settings.MaxInputBytes));
+
+    // One task at a time, so that none deletes the copy that another has just replaced.
+    private async Task DeleteCorruptAsync(HeldTask task, CancellationToken cancellationToken)
+    {
+        await _verifying.WaitAsync(cancellationToken);
+        try
+        {
+            foreach (var file in FilesOf(task).Where(file => File.Exists(file.LocalPath)))
+            {
+                if (await HashAsync(file.LocalPath, cancellationToken) != file.Sha256)
+                    PortableFile.Delete(file.LocalPath);
+            }
+        }
+        finally
+        {
+            _verifying.Release();
+        }
+    }
 
     private async Task FetchAsync(string from, string to, string sha256, long limit, CancellationToken cancellationToken)
     {
-        if (File.Exists(to))
-        {
-            // It was right when it came; a disk may have spoilt it since.
-            if (await HashAsync(to, cancellationToken) == sha256)
-                return;
-            PortableFile.Delete(to);
-        }
         var part = to + ".part";
         var resumed = File.Exists(part);
         await using (var file = new FileStream(part, FileMode.OpenOrCreate, FileAccess.ReadWrite, PortableFile.WithAll))

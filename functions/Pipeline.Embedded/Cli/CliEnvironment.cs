@@ -89,6 +89,9 @@ internal sealed record CliEnvironment
     /// <summary>The applications that a volunteer's client has built in.</summary>
     public Func<IReadOnlyList<IGridApplication>> GridApplications { get => field ?? (() => VolunteerApplications.Of(App)); init; }
 
+    /// <summary>Lowers the priority, and is given a way to warn; null where the process is not the command's own.</summary>
+    public Action<Action<string>>? LowerPriority { get; init; }
+
     /// <summary>That of this process.</summary>
     public static CliEnvironment OfProcess(CancellationToken interrupted)
     {
@@ -112,6 +115,7 @@ internal sealed record CliEnvironment
             Program = ProgramOfProcess(),
             WorkingFolder = Environment.CurrentDirectory,
             Interrupted = interrupted,
+            LowerPriority = ProcessPriority.Lower,
             PressedKey = Console.IsInputRedirected ? null : () => Console.KeyAvailable ? Console.ReadKey(intercept: true).KeyChar : null,
         };
     }

@@ -94,7 +94,8 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         {
             await store.WriteAsync("datasets", "genes/reference.fasta", new MemoryStream(fasta), WriteCondition.None, cluster.Token);
             await http.EnsureSubmittedAsync("reads", Spec, cluster.Token);
-            string[] volunteer = ["volunteer", "--url", http.BaseAddress!.AbsoluteUri, "--folder", $"volunteer{index}", "--count", "3"];
+            string[] volunteer =
+                ["volunteer", "--url", http.BaseAddress!.AbsoluteUri, "--folder", $"volunteer{index}", "--count", "3", "--normal-priority"];
             await using var command = PipelineCommand.Start(cluster.Front.Root, volunteer);
             (await command.EndAsync(TimeSpan.FromMinutes(6))).Expect(0);
         }

@@ -34,6 +34,8 @@ public sealed class CommandsTests(ITestOutputHelper output)
         ("arrived < '2001-01-05'", "arrived < '2001-01-03'"),
         ("between '2001-01-05' and '2001-01-06'", "between '2001-01-03' and '2001-01-04'"),
         ("--speed 1800 --count 5000", "--speed 1800 --count 500"),
+        // At the lowest priority, a volunteer would wait for all other tests.
+        ("pipeline volunteer ", "pipeline volunteer --normal-priority "),
     ];
 
     // Of 'UseDevelopmentStorage=true'.

@@ -51,8 +51,35 @@ public sealed class VolunteerCrashTests : IDisposable
         Assert.Single(Directory.EnumerateFiles(Path.Combine(_folder, "one", "tasks"), "checkpoint", SearchOption.AllDirectories));
     }
 
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Volunteer_ByDefault_GivesEveryThreadTheLowestPriority()
+    {
+        Requires.That(OperatingSystem.IsLinux(), "This test reads /proc.");
+        await using var app = await RunningApp.StartAsync();
+
+        await using var volunteer = PipelineCommand.Start(_folder, ["volunteer", "--url", app.Http.BaseAddress!.AbsoluteUri]);
+
+        await Poll.ValueAsync(() => NiceValues(volunteer.ProcessId), values => values.Count > 1 && values.TrueForAll(nice => nice == "19"));
+    }
+
+    private static List<string> NiceValues(int process)
+    {
+        try
+        {
+            return [.. Directory.GetDirectories($"/proc/{process}/task")
+                .Select(thread => File.ReadAllText($"{thread}/stat").Split(") ")[^1].Split(' ')[16])];
+        }
+        catch (IOException)
+        {
+            // A thread has just ended.
+            return [];
+        }
+    }
+
+    // At the lowest priority, a volunteer would wait for all other tests.
     private static string[] Arguments(RunningApp app, string folder, params string[] more) =>
-        ["volunteer", "--url", app.Http.BaseAddress!.AbsoluteUri, "--folder", folder, "--tasks", "1", .. more];
+        ["volunteer", "--url", app.Http.BaseAddress!.AbsoluteUri, "--folder", folder, "--tasks", "1", "--normal-priority", .. more];
 
     private static string Spec(string name) =>
         $$$"""

@@ -35,7 +35,7 @@ public sealed class PublishedProgramTests(Packages packages)
         var id = await app.SubmitAsync(Collatz.Spec(quorum: 1));
 
         var user = packages.Folder("volunteer-user");
-        await RunAsync(program, user, "--url", app.Http.BaseAddress!.AbsoluteUri, "--folder", user, "--count", "2");
+        await RunAsync(program, user, "--url", app.Http.BaseAddress!.AbsoluteUri, "--folder", user, "--count", "2", "--normal-priority");
 
         var rows = (await app.ResultAsync(id)).Rows.Select(row => string.Join(',', row.EnumerateArray()));
         Assert.Contains(rows, row => row.Contains(Collatz.Longest, StringComparison.Ordinal));

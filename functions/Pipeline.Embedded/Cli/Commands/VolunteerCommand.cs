@@ -31,6 +31,8 @@ internal sealed class VolunteerCommand : Verb
         var (pause, display) = (new PauseSwitch(), new VolunteerDisplay(context));
         var applications = _options.Accepted(parsed, context.Environment.GridApplications());
         using var agent = new VolunteerAgent(settings, client, folder, applications, pause, display.Tell);
+        if (!settings.KeepsPriority)
+            context.Environment.LowerPriority?.Invoke(warning => context.Note(warning));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.Interrupted);
         var keys = WatchKeysAsync(context, pause, display, ended.Token);
         try

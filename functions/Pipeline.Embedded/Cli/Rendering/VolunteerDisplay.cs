@@ -9,6 +9,8 @@ namespace Pipeline.Embedded.Cli.Rendering;
 /// <summary>Shows a volunteer's client at work: live in a terminal, as plain lines in a pipe, or as a JSON document a line.</summary>
 internal sealed class VolunteerDisplay(CliContext context)
 {
+    private const int MaxWaitingRows = 5;
+
     private static readonly TimeSpan s_redraw = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -51,8 +53,10 @@ internal sealed class VolunteerDisplay(CliContext context)
     /// <summary>The picture of a moment.</summary>
     internal Rows Render(VolunteerStatus status)
     {
+        // A work buffer holds more tasks than a screen.
+        var shown = status.Tasks.Count(task => task.Stage == TaskStage.Running) + MaxWaitingRows;
         var table = new Table().Border(TableBorder.None).AddColumns("task", "application", "work unit", "done", "CPU time", "deadline");
-        foreach (var task in status.Tasks)
+        foreach (var task in status.Tasks.OrderBy(task => task.Stage != TaskStage.Running).Take(shown))
         {
             table.AddRow(
                 Markup.Escape(task.ResultId), Markup.Escape(task.Application), Markup.Escape(task.Unit),
@@ -60,6 +64,8 @@ internal sealed class VolunteerDisplay(CliContext context)
                 string.Create(CultureInfo.InvariantCulture, $"{task.CpuSeconds:0} s"),
                 TimeZoneInfo.ConvertTime(task.Deadline, context.Time.LocalTimeZone).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture));
         }
+        if (status.Tasks.Count > shown)
+            table.AddRow($"and {status.Tasks.Count - shown} more");
         string[] latest;
         lock (_gate)
             latest = [.. _latest];
