@@ -128,7 +128,8 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     public ResultTable Read(ReadOnlyMemory<byte> result) =>
         Version == OutputsVersion ? ModuleOutputs.Read(result.Span) : ModuleColumn.Read(Columns, result.Span);
 
-    private static async Task<long> CheckModuleAsync(IObjectStore store, string path, CancellationToken ct)
+    /// <summary>Checks that a file is a module, and returns its length.</summary>
+    public static async Task<long> CheckModuleAsync(IObjectStore store, string path, CancellationToken ct)
     {
         var info = await store.FindAsync(DatasetFolders.Container, path, ct)
             ?? throw new InvalidDataException($"There is no file '{path}' in '{DatasetFolders.Container}'. Upload the module.");
@@ -187,7 +188,7 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
             yield break;
         }
         await using var content = await store.OpenReadAsync(DatasetFolders.Container, file, ct);
-        await foreach (var piece in RecordReader.ReadAsync(content, file, parameters.Records == ModuleParameters.Fasta, parameters.RecordsPerUnit, ct))
+        await foreach (var piece in RecordReader.ReadAsync(content, file, parameters.Records, parameters.RecordsPerUnit, ct))
             yield return piece;
     }
 

@@ -11,9 +11,6 @@ internal sealed record ModuleParameters(
     /// <summary>The whole file is one record.</summary>
     public const string WholeFile = "file";
 
-    /// <summary>Records begin with a line such as <c>&gt;name</c>.</summary>
-    public const string Fasta = "fasta";
-
     /// <summary>The files in <see cref="Folder"/> that are no work units.</summary>
     public IReadOnlyList<string> Exclude { get; init; } = [];
 
@@ -28,7 +25,8 @@ internal sealed record ModuleParameters(
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Module = Table.Text("module", "The WebAssembly module (WASI preview 1), as a path in the datasets container.", required: true, maxLength: ObjectName.MaxPathLength);
         public static readonly SpecField<string?> Arguments = Table.Lines("arguments", "The module's arguments.", maxLength: 32_000);
-        public static readonly SpecField<string> Records = Table.Choice("records", ["lines", Fasta, WholeFile], "lines",
+        public static readonly SpecField<string> Records = Table.Choice("records",
+            [RecordFormat.Lines, RecordFormat.Fasta, RecordFormat.Fastq, WholeFile], RecordFormat.Lines,
             "How the input file is split into records.");
         public static readonly SpecField<int> RecordsPerUnit = Table.Integer("recordsPerUnit", 1, 100_000_000, 1_000, "Records of the file, or rows of the dataset, per work unit.");
         public static readonly SpecField<IReadOnlyList<string>> InputColumns = Table.Texts("inputColumns", "The dataset columns that the module reads, passed tab-separated.");

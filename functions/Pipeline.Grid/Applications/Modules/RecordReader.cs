@@ -19,19 +19,21 @@ internal static class RecordReader
     /// <summary>Reads the pieces.</summary>
     /// <param name="stream">The file.</param>
     /// <param name="name">What it is called in messages.</param>
-    /// <param name="isFasta">Whether a record goes from a line that begins with <c>&gt;</c> to the next such line; otherwise each line is one.</param>
+    /// <param name="formatName">The name of a <see cref="RecordFormat"/>.</param>
     /// <param name="perPiece">Records of a piece.</param>
     /// <param name="cancellationToken">Stops the reading.</param>
     /// <exception cref="InvalidDataException">A record is too large, or the file is none of its kind.</exception>
-    public static async IAsyncEnumerable<byte[]> ReadAsync(Stream stream, string name, bool isFasta, int perPiece, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<byte[]> ReadAsync(
+        Stream stream, string name, string formatName, int perPiece, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var format = RecordFormat.Of(formatName, name);
         var (piece, records, total) = (new ArrayBufferWriter<byte>(), 0, 0L);
         await foreach (var line in LinesAsync(stream, name, cancellationToken))
         {
             total += line.Length;
             if (total > MaxUnpacked)
                 throw new InvalidDataException($"'{name}' is larger than {ByteSize.Format(MaxUnpacked)}. Split it.");
-            if (!isFasta || line[0] == '>')
+            if (format.BeginsRecord(line))
             {
                 if (records == perPiece || piece.WrittenCount >= FullBytes)
                 {
@@ -41,14 +43,11 @@ internal static class RecordReader
                 }
                 records++;
             }
-            else if (records == 0)
-            {
-                throw new InvalidDataException($"'{name}' is not FASTA: it does not begin with a line such as '>name'.");
-            }
             piece.Write(line);
             if (piece.WrittenCount > MaxBytes)
                 throw TooLong(name);
         }
+        format.CheckEnd();
         if (records > 0)
             yield return piece.WrittenSpan.ToArray();
     }

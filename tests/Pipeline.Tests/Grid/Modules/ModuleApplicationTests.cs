@@ -24,6 +24,7 @@ public sealed class ModuleApplicationTests : IDisposable
     [Theory]
     [InlineData("""{ "recordsPerUnit": 2 }""", "a\nb\nc", "a\nb\n", "c\n")]
     [InlineData("""{ "records": "fasta", "recordsPerUnit": 1 }""", ">x\nAC\nGT\n>y\nT\n", ">x\nAC\nGT\n", ">y\nT\n")]
+    [InlineData("""{ "records": "fastq", "recordsPerUnit": 1 }""", "@x\nA\n+\n@\n@y\n\n+\n\n\n", "@x\nA\n+\n@\n", "@y\n\n+\n\n\n")]
     [InlineData("""{ "records": "file" }""", "a\nb\nc", "a\nb\nc")]
     [InlineData("""{ "recordsPerUnit": 2 }""", "a\r\n\r\nb\r\n", "a\r\n\r\n", "b\r\n")]
     public async Task Split_AFile_GivesWholeRecords(string parameters, string file, params string[] units)
@@ -62,6 +63,18 @@ public sealed class ModuleApplicationTests : IDisposable
         await WriteAsync("m/m.wasm", Encoding.Latin1.GetBytes(module));
         var refused = await Assert.ThrowsAsync<InvalidDataException>(() => SplitAsync("""{ "range": { "from": 1, "to": 1 } }""", module: null));
         Assert.Contains(said, refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(">x\nAC\n", "line 1 must begin with '@'")]
+    [InlineData("@x\nAC\nGT\n+\nIIII\n", "line 3 must begin with '+'")]
+    [InlineData("@x\nACG\n+\nII", "line 4 has 2 qualities for 3 bases")]
+    [InlineData("@x\nA\n+\nI\n@y\nA\n", "line 6 ends the file within a read")]
+    public async Task Split_InvalidFastq_NamesTheLine(string file, string reason)
+    {
+        await WriteAsync("d/input.txt", Encoding.ASCII.GetBytes(file));
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => SplitAsync("""{ "records": "fastq" }""", file: "d/input.txt"));
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -85,7 +85,7 @@ public sealed class TruncatedFileTests
 
         await Assert.ThrowsAsync<InvalidDataException>(() => input!.CopyToAsync(Stream.Null));
         var error = await Assert.ThrowsAsync<InvalidDataException>(
-            async () => await RecordReader.ReadAsync(new MemoryStream(cut), "a.gz", isFasta: false, 10, default).ToListAsync());
+            async () => await RecordReader.ReadAsync(new MemoryStream(cut), "a.gz", RecordFormat.Lines, 10, default).ToListAsync());
         Assert.Contains("'a.gz' is corrupt or truncated", error.Message, StringComparison.Ordinal);
     }
 
