@@ -43,6 +43,7 @@ public sealed class GridEngine
     {
         var spec = await _splitter.ChooseVersionAsync(await ReadSpecAsync(run.JobId, cancellationToken), cancellationToken);
         var setup = new JobSetup(run.JobId, run.Run, spec.Project, new ApplicationVersion(spec.Application.Name, spec.Application.Version), spec.Policy, spec.Priority, spec.Seed ?? BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))));
+        setup = setup with { RunsInBrowsers = await _splitter.RunsInBrowsersAsync(spec, cancellationToken) };
         await _shards.ExecuteAsync((t, _, _) => JobCommands.OpenJob(t, setup), cancellationToken);
         var shape = await _splitter.SplitAsync(run, spec, cancellationToken);
         return shape with { MaxFailedUnits = spec.MaxFailedUnits, Table = spec.Output?.Name };

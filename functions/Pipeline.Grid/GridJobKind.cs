@@ -1,4 +1,5 @@
 using System.Globalization;
+using Pipeline.Grid.Browsers;
 using Pipeline.Grid.Spec;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -35,6 +36,9 @@ public sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKin
                 ? string.Create(CultureInfo.InvariantCulture, $"a host with {adaptive.After} consecutive valid results needs no second "
                     + $"result, except for {adaptive.SpotCheck:0.#%} spot checks")
                 : "every result needs a quorum",
+            await BrowserRules.ObstacleAsync(read, store, cancellationToken) is { } obstacle
+                ? $"browsers get none of its work: {obstacle}"
+                : "browsers can run it, if PipelineGridBrowsers is true",
         ]);
         return new JobPlan(spec.Kind, spec.Name, $"Volunteers compute {units:N0} work units of {read.Application.Name}.", [compute], [], []);
     }

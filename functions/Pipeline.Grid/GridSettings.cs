@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Configuration;
+using Pipeline.Grid.Browsers;
+using Pipeline.Grid.Joining;
 
 namespace Pipeline.Grid;
 
@@ -11,11 +13,15 @@ namespace Pipeline.Grid;
 /// <param name="UnitsPerFile">Work units whose results go into one file of a job's result.</param>
 public sealed record GridSettings(int Shards = 1, int DailyResults = 1_000, int ResultsInProgress = 32, int MaxPending = 10_000, int LiveUnits = 20_000, int UnitsPerFile = 1_000)
 {
+    /// <summary>Whether browsers get work.</summary>
+    internal bool AllowsBrowsers { get; init; }
+
     /// <summary>Reads <c>PipelineGridShards</c>, <c>PipelineGridDailyResults</c>, <c>PipelineGridResultsInProgress</c>,
     /// <c>PipelineGridMaxPending</c>, <c>PipelineGridLiveUnits</c> and <c>PipelineGridUnitsPerFile</c>.</summary>
     /// <exception cref="InvalidOperationException">A setting is not a whole number within its bounds.</exception>
     public static GridSettings Read(IConfiguration configuration)
     {
+        ClientDownloads.Check(configuration);
         var standard = new GridSettings();
         return new GridSettings(
             Number("PipelineGridShards", standard.Shards, 1, 64),
@@ -23,7 +29,10 @@ public sealed record GridSettings(int Shards = 1, int DailyResults = 1_000, int 
             Number("PipelineGridResultsInProgress", standard.ResultsInProgress, 1, 10_000),
             Number("PipelineGridMaxPending", standard.MaxPending, 1, 1_000_000),
             Number("PipelineGridLiveUnits", standard.LiveUnits, 1, 1_000_000),
-            Number("PipelineGridUnitsPerFile", standard.UnitsPerFile, 1, 1_000));
+            Number("PipelineGridUnitsPerFile", standard.UnitsPerFile, 1, 1_000))
+        {
+            AllowsBrowsers = BrowserRules.AreAllowed(configuration),
+        };
 
         int Number(string name, int standardValue, int min, int max)
         {

@@ -40,4 +40,11 @@ public static class SecurityHeaders
         response.Headers.ContentSecurityPolicy = OwnFiles;
         response.Headers.CacheControl = cacheControl;
     }
+
+    /// <summary>For the script of a worker that runs a grid's modules: it may compile WebAssembly, and may not connect anywhere.</summary>
+    internal static void SetForSandbox(HttpResponse response)
+    {
+        SetForPage(response);
+        response.Headers.ContentSecurityPolicy = Nothing + "; script-src 'self' 'wasm-unsafe-eval'";
+    }
 }

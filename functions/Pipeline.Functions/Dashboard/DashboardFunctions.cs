@@ -9,6 +9,8 @@ namespace Pipeline.Api;
 /// <summary>Serves the dashboard: files that anybody may read. What they show comes from the API, which wants a key.</summary>
 public static class DashboardFunctions
 {
+    private const string SandboxWorker = "script/join/sandbox/worker.js";
+
     private static readonly Lazy<PageFiles> s_files = new(() => new PageFiles());
 
     /// <summary>Serves a dashboard file, for any path that matches no other route.</summary>
@@ -41,7 +43,10 @@ public static class DashboardFunctions
 
         var compressed = request.GetTypedHeaders().AcceptEncoding.Any(coding => coding.Value == "br" && coding.Quality is not 0);
         // Asked for anew each time, and answered with 304 unless the app has changed.
-        SecurityHeaders.SetForPage(request.HttpContext.Response);
+        if (path == SandboxWorker)
+            SecurityHeaders.SetForSandbox(request.HttpContext.Response);
+        else
+            SecurityHeaders.SetForPage(request.HttpContext.Response);
         var headers = request.HttpContext.Response.Headers;
         headers.Vary = HeaderNames.AcceptEncoding;
         if (compressed)

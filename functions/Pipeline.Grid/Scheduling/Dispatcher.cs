@@ -1,3 +1,4 @@
+using Pipeline.Grid.Browsers;
 using Pipeline.Grid.State;
 using Pipeline.Grid.Units;
 
@@ -58,7 +59,7 @@ internal sealed class Dispatcher(GridSettings settings)
     private (JobRow Job, WorkUnit Unit)? Pick(GridState state, HostRow host, Need need, DateTimeOffset now)
     {
         var jobs = state.Jobs.Rows
-            .Where(j => state.Index.Job(j.Setup.JobId) is { Live.Unsent: > 0 } && need.Applications.Contains(j.Setup.Application) && HasQuota(host, j, now))
+            .Where(j => state.Index.Job(j.Setup.JobId) is { Live.Unsent: > 0 } && CanRun(host, j, need) && HasQuota(host, j, now))
             .OrderBy(j => state.StartOf(j.Setup.Project)).ThenBy(j => j.Setup.Project, StringComparer.Ordinal).ThenByDescending(j => j.Setup.Priority).ThenBy(j => j.Order);
         foreach (var job in jobs)
         {
@@ -87,7 +88,7 @@ internal sealed class Dispatcher(GridSettings settings)
         var (state, now) = (transaction.State, transaction.Now);
         if (state.Index.InProgress(host.Key.HostId).Count >= Cores(host))
             return null;
-        var jobs = state.Jobs.Rows.Where(j => need.Applications.Contains(j.Setup.Application) && HasQuota(host, j, now));
+        var jobs = state.Jobs.Rows.Where(j => CanRun(host, j, need) && HasQuota(host, j, now));
         foreach (var job in jobs.OrderByDescending(j => j.Setup.Priority).ThenBy(j => j.Order))
         {
             var overdue = Stragglers.Overdue(state, job, now).Where(u => u.Lease?.Journal == need.Journal);
@@ -96,6 +97,10 @@ internal sealed class Dispatcher(GridSettings settings)
         }
         return null;
     }
+
+    private bool CanRun(HostRow host, JobRow job, Need need) =>
+        need.Applications.Contains(job.Setup.Application)
+        && (!BrowserRules.IsBrowser(host.Facts) || (settings.AllowsBrowsers && job.Setup.RunsInBrowsers));
 
     private bool HasQuota(HostRow host, JobRow job, DateTimeOffset now)
     {

@@ -1,3 +1,4 @@
+using Pipeline.Grid.Browsers;
 using Pipeline.Grid.State;
 using Pipeline.Grid.Units;
 
@@ -22,6 +23,8 @@ internal static class Standstill
         var hosts = state.Hosts.Rows.Where(host => !host.Banned && now - host.LastContactAt <= Lately).ToList();
         if (hosts.Count == 0)
             return "no volunteers are connected: start one with 'pipeline volunteer'";
+        if (!job.Setup.RunsInBrowsers && hosts.TrueForAll(host => BrowserRules.IsBrowser(host.Facts)))
+            return "only browsers are connected, and they cannot run this job (its plan says why): start 'pipeline volunteer'";
         var unit = state.Units.Find(new UnitKey(job.Setup.JobId, index.Unsent.First(queue => queue.Fresh.Count > 0).Fresh.Min))!;
         if (hosts.Max(host => host.Facts.MemoryBytes) is var memory && memory < unit.Setup.MemoryBytes)
             return $"a work unit needs {ByteSize.Format(unit.Setup.MemoryBytes)} of memory, but the hosts have at most {ByteSize.Format(memory)}: make the units smaller, or adjust memoryBound";

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Pipeline.Grid.Applications;
 using Pipeline.Grid.Applications.Modules;
+using Pipeline.Grid.Browsers;
 using Pipeline.Grid.Spec;
 using Pipeline.Grid.Units;
 using Pipeline.Grid.Wire;
@@ -24,6 +25,9 @@ internal sealed class Splitter(IObjectStore store, UnitPages pages)
     public async Task<GridSpec> ChooseVersionAsync(GridSpec spec, CancellationToken ct) =>
         spec is { Application: ModuleApplication module, Version: null or >= ModuleApplication.ClockVersion }
             ? spec with { Application = await module.ForNewJobAsync(spec.Source, store, ct) } : spec;
+
+    public async Task<bool> RunsInBrowsersAsync(GridSpec spec, CancellationToken ct) =>
+        await BrowserRules.ObstacleAsync(spec, store, ct) is null;
 
     /// <summary>Splits the input of a job. Done twice, it writes the same.</summary>
     /// <exception cref="InvalidDataException">The input is not what the application reads.</exception>

@@ -5,4 +5,8 @@ namespace Pipeline.Grid.State;
 
 /// <summary>A job as it is opened.</summary>
 internal sealed record JobSetup(
-    string JobId, string Run, string Project, ApplicationVersion Application, UnitPolicy Policy, int Priority, long Seed);
+    string JobId, string Run, string Project, ApplicationVersion Application, UnitPolicy Policy, int Priority, long Seed)
+{
+    /// <summary>Whether browsers compute the same results as native clients.</summary>
+    public bool RunsInBrowsers { get; init; }
+}

@@ -1,3 +1,4 @@
+using Pipeline.Grid.Browsers;
 using Pipeline.Grid.Spec;
 using Pipeline.Grid.State;
 using Pipeline.Grid.Units;
@@ -61,7 +62,8 @@ internal static class Transitioner
     }
 
     private static bool FailuresAgree(UnitPolicy policy, WorkUnit unit) =>
-        unit.Results.Where(result => result.Outcome == ResultOutcome.Error).Select(result => result.Error).OfType<string>().CountBy(words => words).Any(same => same.Value >= policy.MinQuorum);
+        unit.Results.Where(result => result.Outcome == ResultOutcome.Error).Select(result => result.Error).OfType<string>()
+            .Where(words => !BrowserRules.IsDeviceFailure(words)).CountBy(words => words).Any(same => same.Value >= policy.MinQuorum);
 
     private static ResultEnded Ended(WorkUnit unit, UnitResult result, ResultOutcome outcome) => new(unit.JobId, unit.Setup.Number, result.Ordinal, outcome);
 

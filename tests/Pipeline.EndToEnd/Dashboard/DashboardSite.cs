@@ -19,8 +19,9 @@ public sealed class DashboardSite : IAsyncLifetime
     /// <param name="withKey">Whether the key was given before.</param>
     /// <param name="prepare">Is done before the page is opened.</param>
     /// <param name="app">Another app than the shared one.</param>
+    /// <param name="path">Another page than the dashboard.</param>
     internal async Task<DashboardPage> OpenAsync(
-        string view, bool withKey = true, Func<IPage, Task>? prepare = null, RunningApp? app = null)
+        string view, bool withKey = true, Func<IPage, Task>? prepare = null, RunningApp? app = null, string path = "")
     {
         var started = await _started.Value;
         app ??= started.App;
@@ -39,7 +40,7 @@ public sealed class DashboardSite : IAsyncLifetime
                 $"localStorage.setItem('pipeline-key', '{app.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single()}')");
         if (prepare is not null)
             await prepare(page);
-        await page.GotoAsync($"{app.Http.BaseAddress}#{view}");
+        await page.GotoAsync($"{app.Http.BaseAddress}{path}#{view}");
         return tab;
     }
 

@@ -20,7 +20,7 @@ internal static class KnownSettings
         "PipelineGridAddressRequestsPerSecond", "PipelineGridHostRequestsPerSecond", "PipelineGridRegistrationsPerMinute", "PipelineGridRequestsAtOnce",
         "PipelineCommandSharedFolders", "PipelineNotifyWebhook", "PipelineNotifySecret",
         "PipelinePseudonymKeyReference", "PipelineStreamBatchInterval", "PipelineUploadConcurrency", "PipelineSweepInterval",
-        "PipelineGridTitle", "PipelineGridDescription", "PipelineGridDownloadUrl",
+        "PipelineGridTitle", "PipelineGridDescription", "PipelineGridDownloadUrl", "PipelineGridDownloadPlatforms", "PipelineGridBrowsers",
         "PipelineGridWaitsAtOnce", "PipelineGridTransfersAtOnce", "PipelineGridProjectKey", "PipelinePseudonymKey", "AzureWebJobsDisableHomepage",
     ];
 

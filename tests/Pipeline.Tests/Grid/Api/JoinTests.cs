@@ -28,6 +28,7 @@ public sealed class JoinTests : IDisposable
 
         Assert.Contains("<h1>Join Genes &lt;b&gt;</h1>", page, StringComparison.Ordinal);
         Assert.Contains("href=\"https://example.org/get?a=1&amp;b=2\"", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("<script", page, StringComparison.Ordinal);
         Assert.Equal(6, (await RunAsync([.. command[..^1], new string('0', 64)])).Code);
         var (code, text) = await RunAsync([.. command, "--until-idle"]);
         Assert.True(code == 0, text);
@@ -50,7 +51,39 @@ public sealed class JoinTests : IDisposable
         Assert.Contains(shown, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Join_DownloadsByPlatform_OffersThoseOfTheVisitorsSystemFirst()
+    {
+        await using var server = await GridServer.StartAsync(settings: new Dictionary<string, string?>
+        {
+            ["PipelineGridDownloadUrl"] = "https://example.org/{platform}{extension}",
+            ["PipelineGridDownloadPlatforms"] = "win-x64, osx-arm64, osx-x64, linux-x64",
+        });
+        (string System, string First, string Command)[] visitors =
+        [
+            ("Windows NT 10.0; Win64; x64", "win-x64.exe", @".\pipeline-volunteer.exe"),
+            ("Macintosh; Intel Mac OS X 10_15_7", "osx-arm64 osx-x64", "./pipeline-volunteer"),
+            ("X11; Linux x86_64", "linux-x64", "./pipeline-volunteer"),
+            ("Linux; Android 10; K", "", "./pipeline-volunteer"),
+        ];
+
+        foreach (var (system, first, command) in visitors)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "join");
+            request.Headers.Add("User-Agent", $"Mozilla/5.0 ({system})");
+            using var response = await server.Http.SendAsync(request);
+            var page = await response.Content.ReadAsStringAsync();
+
+            Assert.Equal(first, string.Join(' ', Links(page.Split("Other systems")[0])));
+            Assert.Equal(4, Links(page).Count());
+            Assert.Contains($"<pre>{command} --url", page, StringComparison.Ordinal);
+        }
+
+        static IEnumerable<string> Links(string html) => html.Split("https://example.org/").Skip(1).Select(rest => rest.Split('"')[0]);
+    }
+
     [Theory]
+    [InlineData("--url https://127.0.0.1 --buffer 8h", "--buffer must be")]
     [InlineData("--tasks 1", "--url")]
     [InlineData("--url grid", "--url must be an address")]
     [InlineData("--url https://127.0.0.1 --hours 9", "--hours must be")]
