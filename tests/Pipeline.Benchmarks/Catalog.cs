@@ -27,6 +27,7 @@ internal static class Catalog
         new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(),
         new DdpBenchmark(),
         new PhotosBenchmark(),
+        new BrowserBenchmark(),
         new TreesBenchmark(),
         new QualityBenchmark(),
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),

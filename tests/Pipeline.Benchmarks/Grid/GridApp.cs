@@ -31,10 +31,15 @@ internal sealed class GridApp : IAsyncDisposable
                     ["PipelineGridAddressRequestsPerSecond"] = "1000000",
                     ["PipelineGridHostRequestsPerSecond"] = "1000000",
                     ["PipelineGridRegistrationsPerMinute"] = "1000000",
+                    ["PipelineGridBrowsers"] = "true",
                 },
             },
             cancellationToken));
     }
+
+    /// <summary>A client with the operator's key.</summary>
+    public HttpClient Connect() =>
+        new() { BaseAddress = _host.BaseAddress, DefaultRequestHeaders = { { "x-functions-key", _host.FunctionKey } } };
 
     /// <summary>Registers a volunteer and a host of it.</summary>
     public async Task<GridClient> JoinAsync(int number, HostFacts facts, CancellationToken cancellationToken)
