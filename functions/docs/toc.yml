@@ -98,6 +98,8 @@
       href: guides/climate-ensemble.md
     - name: Compute on volunteers' machines
       href: guides/volunteer-grid.md
+    - name: Align reads in volunteers' browsers
+      href: guides/shared-link.md
   - name: Add your own code
     items:
     - name: Use Pipeline from Python
@@ -312,6 +314,8 @@
       href: reference/simulation-spec.md
     - name: Grid spec
       href: reference/grid-spec.md
+    - name: Browsers as volunteers
+      href: reference/grid-browsers.md
     - name: Command spec
       href: reference/command-spec.md
     - name: Release spec
