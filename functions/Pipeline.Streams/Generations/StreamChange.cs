@@ -81,12 +81,13 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
             return new StreamChange("It continues from its current position.");
         if (KeepsHistory(active, document, changed))
             return new StreamChange($"It retains its buffered events.{(changed.Query.RemembersNoMoreThan(active!.Query) ? "" : Lacks)}");
-        if (changed.Query.HasKeyedState && active?.Query.HasKeyedState != false)
+        if (changed.Query.HasKeyedState)
         {
             // Plain rows are replaced by the partition that wrote them.
-            return changed.GathersEvents == old.GathersEvents
+            return changed.GathersEvents == old.GathersEvents && active?.Query.IsWindowed != true
                 ? new StreamChange("It reads the log again from its start, and replaces its rows.", old.From, IsReplay: true)
-                : throw new SpecException("/query", "The state of each key cannot move to other partitions. Create a new stream.");
+                : throw new SpecException("/query", "The state of each key needs all events, whose rows this stream cannot replace. "
+                    + "Create a new stream.");
         }
 
         if (active is null || !active.Query.IsWindowed)

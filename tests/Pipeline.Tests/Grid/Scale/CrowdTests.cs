@@ -21,7 +21,7 @@ public sealed class CrowdTests(ITestOutputHelper output)
         var volunteers = await grid.JoinAsync(count);
         foreach (var (number, volunteer) in volunteers.Index()) Misbehave(volunteer, number);
         var job = grid.Cluster.WaitForJobAsync(await grid.SubmitAsync("job", units, Fields));
-        grid.Storage.Faults = new StorageFaults(Delayed: 0.05, Failed: 0.001, Repeated: 0.05);
+        grid.Storage.Faults = new StorageFaults(Delayed: 0.05, Failed: TestTier.IsLong ? 0.005 : 0.001, Repeated: 0.05);
 
         await Task.WhenAll(KillAsync(grid, kills, job), WorkAsync(grid, volunteers, job));
 

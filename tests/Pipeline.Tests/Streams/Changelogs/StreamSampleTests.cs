@@ -1,3 +1,4 @@
+using Pipeline.Streams;
 using Pipeline.Tests.Architecture;
 using Pipeline.Tests.Storage;
 
@@ -49,6 +50,34 @@ public sealed class StreamSampleTests : IAsyncLifetime
                     and time <= timestamp '2026-01-05 08:59:56')
             group by zone
             """);
+    }
+
+    [Theory]
+    [InlineData("trading", "desk.sql", "desk-events.sql", "desk", 12)]
+    [InlineData("traffic", "traffic.sql", "readings.sql", "readings", 24)]
+    public async Task State_AfterTenTimesTheEvents_IsNoLarger(string sample, string script, string generator, string hub, int hours)
+    {
+        // Replaced rows of a join count until its state is next merged.
+        const int ReplacedRows = 100;
+        await _app.RunAsync(Repository.Read($"samples/{sample}/{script}").TrimEnd().TrimEnd(';').Split(';'));
+        var streams = (await _app.Cluster.AnyHost().Get<StreamService>().ListAsync(default)).Streams.Select(stream => stream.Name).ToList();
+        using var duck = new DuckDb();
+        var first = new Dictionary<string, long>();
+        for (var round = 0; round < 10; round++)
+        {
+            var events = $"select e.* replace (time + to_hours(hour) as time) from ({Repository.Read($"samples/{sample}/{generator}")}) e, "
+                + $"range({round * hours}, {(round + 1) * hours}) r(hour)";
+            foreach (var (i, row) in duck.Rows($"select to_json(e)::text from ({events}) e order by time").Index())
+                _app.Hubs.Append(hub, i % 2, $"{row[0]}");
+            await _app.RunAsync("flush");
+            foreach (var stream in streams.Where(_ => round == 0)) first[stream] = (await _app.StateAsync(stream)).Keys;
+        }
+
+        foreach (var stream in streams)
+        {
+            var keys = (await _app.StateAsync(stream)).Keys;
+            Assert.True(keys <= first[stream] + ReplacedRows, $"{stream} has grown from {first[stream]} to {keys} keys.");
+        }
     }
 
     private async Task ExpectAsync(string view, string batch)

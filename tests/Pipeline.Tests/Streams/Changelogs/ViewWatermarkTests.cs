@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
 
@@ -138,6 +140,44 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         Assert.Empty(await _app.RunAsync("drop materialized view whole", Names));
         Assert.Empty(await _app.RunAsync(View("whole", query), "drop source ticks cascade", Names));
         Assert.Empty((await _app.Cluster.AnyHost().Get<StreamService>().ListAsync(default)).Streams);
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task StoredView_ThatInlinesWindows_HasAnAlarm_UntilItIsReplaced()
+    {
+        await _app.RunAsync(Source(), View("bars", Bars));
+        var part = new StreamPart(StreamPartKind.View)
+        {
+            InlinesViews = true,
+            Columns = [new("k", "VARCHAR"), new("window_start", "TIMESTAMP"), new("move", "HUGEINT")],
+        };
+        var stored = new ViewDefinition(Moves, new Dictionary<string, string> { ["bars"] = "bars" }) { Stream = part };
+        await _app.Cluster.AnyHost().Get<StreamStatements>().CreateAsync(new NamedStreamPart("moves", stored), default);
+        SendToBoth(10, 70, 130);
+        Assert.Equal("3", await _app.RunAsync("flush", "select count(*) from moves"));
+        _app.Cluster.ExpireCaches();
+        Assert.Equal(StreamAlarm.OutdatedPlan, Assert.Single((await _app.StateAsync("moves")).Alarms).Kind);
+
+        await _app.RunAsync(View("moves", Moves), "flush");
+
+        Assert.Equal(await _app.RunAsync(Moves), await _app.RunAsync("from moves"));
+        _app.Cluster.ExpireCaches();
+        Assert.Empty((await _app.StateAsync("moves")).Alarms);
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task View_ThatGainsARunningTotal_HasItOverAllEvents()
+    {
+        await _app.RunAsync(Source(", partition_key = 'k'"), View("sums", "select t from ticks"));
+        Send(0, 1, second: 10);
+        await _app.RunAsync("flush", View("sums", "select t, sum(n) over (partition by k order by t) as total from ticks"));
+
+        Send(0, 2, second: 20);
+        Send(0, 4, second: 100);
+
+        Assert.Equal("1 3 7", await _app.RunAsync("flush", "select total from sums"));
     }
 
     private static string Source(string options = "") =>

@@ -56,7 +56,8 @@ public sealed class LayeredViewPropertyTests(ITestOutputHelper history)
         }
 
         for (var steps = 0; steps < 8; steps++) await StepAsync();
-        for (var second = 0; second < 12; second++) await live.RunSecondAsync();
+        // Each of the three levels adds up to 10 seconds.
+        for (var second = 0; second < 30; second++) await live.RunSecondAsync();
 
         foreach (var view in names.Skip(1))
         {

@@ -23,6 +23,10 @@ internal sealed class LiveViewBed(int partitions = 4, bool hasLeases = false, Ac
     public StreamHost Host => _host ??= Bed.Host(gathers: true, configure: services =>
     {
         services.AddSingleton(new BatchInterval(s_batchInterval));
+        services.AddSingleton<IPartitionLog>(provider => new SourceLogs(Bed.Hubs, provider.GetRequiredService<HubSlots>(), null, null)
+        {
+            Views = new ViewLogs(provider.GetRequiredService<Changelog>()),
+        });
         configure?.Invoke(services);
     });
 
