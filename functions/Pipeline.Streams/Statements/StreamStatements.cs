@@ -37,7 +37,11 @@ internal sealed class StreamStatements(
 
     public async Task CreateAsync(NamedStreamPart part, CancellationToken ct)
     {
-        foreach (var step in part.Steps ?? []) await CreateAsync(step, ct);
+        foreach (var step in (part.Steps ?? []).Append(part)) await CreateOneAsync(step, ct);
+    }
+
+    private async Task CreateOneAsync(NamedStreamPart part, CancellationToken ct)
+    {
         var before = await store.FindAsync(part.Name, ct);
         if (part.Definition.Stream is { Kind: StreamPartKind.Source } source) await sources.CreateHubAsync(source, ct);
         await store.WriteAsync(part.Name, part.Definition, ct);

@@ -24,7 +24,8 @@ public class UpgradeTests
     public void Settings_ThatAnOperatorAdded_Survive()
     {
         var managed = Deployment.OfScenario("public").Settings.Keys.Except(s_defaults).ToList();
-        string[] ofOtherScenarios = ["PipelineSignIn", "PipelineRedisConnection", "PipelineRedisClientId", "PipelineRedisRegion"];
+        string[] ofOtherScenarios =
+            ["PipelineSignIn", "PipelineRedisConnection", "PipelineRedisClientId", "PipelineRedisRegion", "PipelineStreamScaleOut"];
         var added = KnownSettings.Values.Except(managed).Except(ofOtherScenarios).Union(s_added)
             .ToDictionary(name => name, name => $"value of {name}");
         var existing = managed.ToDictionary(name => name, _ => "outdated").Concat(added).ToDictionary();

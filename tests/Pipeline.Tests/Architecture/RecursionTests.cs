@@ -42,7 +42,7 @@ public sealed partial class RecursionTests
 
         // They schedule the next call, which starts on another stack.
         "ActivityDispatcher.Engage", "ConsumerGroup.Rebalance", "EntityDirectory.Deliver", "PartitionWorker.PostAsync",
-        "StoreWriter.Enqueue", "WorkerHost.RestartAsync",
+        "StoreWriter.Enqueue", "WorkerHost.RestartAsync", "HubPump.Start",
     ];
 
     [Fact]
