@@ -50,7 +50,12 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
 
         var growing = lower.Where(view => view.Value?.Query.IsTotal == false).Select(view => view.Key).ToList();
         var mayGrow = query is null || (query.IsTotal && growing.Count > 0);
-        if (mayGrow && !readsViews && await TryInlineAsync(name, parts, ct) is { } inlined && NeedsLessState(inlined, query)) return null;
+        if (mayGrow && !readsViews && await TryInlineAsync(name, parts, ct) is { } inlined && NeedsLessState(inlined, query))
+        {
+            var canStoreRows = query is not null || (await TryCompileAsync(name, parts, changing, ct)).Query is not null;
+            if (!canStoreRows || !await MayDifferAsync(name, parts, ct)) return null;
+        }
+
         if (query is null)
         {
             inputs = changing;
@@ -108,6 +113,17 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         var needsAll = reader.Tables.Values.Any(read => parts.GetValueOrDefault(read)?.Stream!.Kind == StreamPartKind.PlainView)
             || await UnnamedColumns.AreReadAsync(reader.Query, ct);
         return [.. all.Where(column => needsAll || SourceColumns.IsNamed(reader.Query, column.Name)).DefaultIfEmpty(all[0])];
+    }
+
+    // A view's earlier rows come from the query and the lookup tables that it had then.
+    private async Task<bool> MayDifferAsync(string name, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        foreach (var view in InlinedQuery.Of(name, parts).Views.Select(StreamingViews.StreamOf))
+        {
+            if (await streams.FindActiveAsync(view, ct) is { Query.References.Count: > 0 } or { Definition.SpecVersion: > 0 }) return true;
+        }
+
+        return false;
     }
 
     // Null if that would not give the views' rows.

@@ -180,6 +180,19 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         Assert.Equal("1 3 7", await _app.RunAsync("flush", "select total from sums"));
     }
 
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task IntervalJoin_OfAReplacedView_HasItsStoredRows()
+    {
+        const string Pairs = "select a.n, b.n as next from paid a join paid b on a.k = b.k and b.t > a.t and b.t < a.t + interval 1 minute";
+        Send(0, 1, second: 10);
+        await _app.RunAsync(Source(), View("paid", "select k, n, t from ticks"), "flush");
+        await _app.RunAsync(View("paid", "select k, 5 * n as n, t from ticks"));
+        Send(0, 1, second: 20);
+
+        Assert.Equal("1:5", await _app.RunAsync(View("pairs", Pairs), "flush", "from pairs"));
+    }
+
     private static string Source(string options = "") =>
         $"create source ticks (k text, n int, t timestamp) with (hub = 'events', event_time = 't', watermark.idle = '1d'{options})";
 
