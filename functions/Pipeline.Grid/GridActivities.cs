@@ -17,10 +17,15 @@ public sealed class GridActivities(GridEngine engine, IObjectStore store, TimePr
         return await JobTask.GuardAsync(store, time, run.JobId, "split", token => engine.SplitAsync(run, token), GridFaults.Describe, error => new GridShape(0, 0, error), cancellationToken);
     }
 
+    /// <summary>Finds how far a job was before its restart.</summary>
+    [Function(nameof(ResumeGrid))]
+    public Task<GridJobState> ResumeGrid([ActivityTrigger] GridJobState start, CancellationToken cancellationToken) =>
+        engine.ResumeAsync(start, cancellationToken);
+
     /// <summary>Ends results whose deadline has passed, registers the next units, and tells what is to be done.</summary>
     [Function(nameof(AdvanceGrid))]
     public Task<GridStep> AdvanceGrid([ActivityTrigger] GridAdvance task, CancellationToken cancellationToken) => UnlessCancelledAsync(
-        task.Job, "advance", () => engine.AdvanceAsync(task.Job, task.Shape, cancellationToken), step => step.Error,
+        task.Job, "advance", () => engine.AdvanceAsync(task, cancellationToken), step => step.Error,
         error => new GridStep(Tally.None, [], [], false, null, error), cancellationToken);
 
     /// <summary>Compares results.</summary>

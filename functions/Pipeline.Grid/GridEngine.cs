@@ -41,12 +41,18 @@ public sealed class GridEngine
     /// <summary>Opens the job and splits its input into work units.</summary>
     public async Task<GridShape> SplitAsync(JobRun run, CancellationToken cancellationToken)
     {
+        // A resumed job keeps its units, although its input may have changed.
+        if (await _pages.FindShapeAsync(run, cancellationToken) is { } stored)
+            return stored;
         var spec = await _splitter.ChooseVersionAsync(await ReadSpecAsync(run.JobId, cancellationToken), cancellationToken);
         var setup = new JobSetup(run.JobId, run.Run, spec.Project, new ApplicationVersion(spec.Application.Name, spec.Application.Version), spec.Policy, spec.Priority, spec.Seed ?? BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))));
         setup = setup with { RunsInBrowsers = await _splitter.RunsInBrowsersAsync(spec, cancellationToken) };
         await _shards.ExecuteAsync((t, _, _) => JobCommands.OpenJob(t, setup), cancellationToken);
         var shape = await _splitter.SplitAsync(run, spec, cancellationToken);
-        return shape with { MaxFailedUnits = spec.MaxFailedUnits, Table = spec.Output?.Name };
+        shape = shape with { MaxFailedUnits = spec.MaxFailedUnits, Table = spec.Output?.Name };
+        if (spec.Output is not null)
+            await _pages.WriteAsync(run, shape, cancellationToken);
+        return shape;
     }
 
     /// <summary>Ends results whose deadline has passed, registers the next units, and tells what is to be done.</summary>
@@ -100,6 +106,8 @@ public sealed class GridEngine
     {
         ArgumentNullException.ThrowIfNull(task);
         var spec = await ReadSpecAsync(task.Job.JobId, cancellationToken);
+        if (spec.Output is not null)
+            task = task with { Units = await _pages.ClaimAsync(task, cancellationToken) };
         var found = await _shards.ExecuteAsync((t, _, _) => ShardView.ToAssimilate(t, task), cancellationToken);
         var units = found.SelectMany(f => f.Units).ToList();
         var report = await _assimilator.WriteAsync(task.Job, task.Part, spec.Application, found[0].Job, units, cancellationToken);
@@ -117,6 +125,21 @@ public sealed class GridEngine
     {
         ArgumentNullException.ThrowIfNull(run);
         await _sweeper.CloseAsync(run.JobId, run.Run, cancellationToken);
+    }
+
+    /// <summary>The state of a restarted job before its last written part, whose task may not have finished.</summary>
+    internal async Task<GridJobState> ResumeAsync(GridJobState start, CancellationToken ct) =>
+        (await _pages.ReadPartsAsync(start.Run, ct)).SkipLast(1).Aggregate(start, (state, part) => state.With(part));
+
+    /// <summary>The next step. A resumed job first repeats the task of a part that it does not know of.</summary>
+    internal async Task<GridStep> AdvanceAsync(GridAdvance task, CancellationToken ct)
+    {
+        var step = await AdvanceAsync(task.Job, task.Shape, ct);
+        if (task.NextPart is not { } next) return step;
+        if (step.Error is not null) return step with { Error = JobRestarts.Stopped };
+        // Read after the step: a part is written before its units count as assimilated.
+        return await _pages.FindPartAsync(task.Job, next, ct) is { Units: { } units }
+            ? step with { Assimilate = units, Finished = false } : step;
     }
 
     /// <summary>The fields of the specs of grid jobs.</summary>

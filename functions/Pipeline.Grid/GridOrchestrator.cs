@@ -39,11 +39,15 @@ public static class GridOrchestrator
         try
         {
             state ??= await SplitAsync(context, job, progress);
+            var isResumed = state.Shape.Table is not null && job.Restarts?.Count > 0;
+            if (isResumed && job.State is null)
+                state = await context.CallActivityAsync<GridJobState>(nameof(GridActivities.ResumeGrid), state, Retries);
             var woken = context.WaitForExternalEvent<bool>(ProgressEvent);
             for (var steps = 0; steps < StepsPerHistory; steps++)
             {
                 doing = "advance";
-                var step = await context.CallActivityAsync<GridStep>(nameof(GridActivities.AdvanceGrid), new GridAdvance(state.Run, state.Shape), Retries);
+                var advance = new GridAdvance(state.Run, state.Shape) { NextPart = isResumed ? state.Parts : null };
+                var step = await context.CallActivityAsync<GridStep>(nameof(GridActivities.AdvanceGrid), advance, Retries);
                 if (step.Error is { } lost)
                     throw progress.Fail(lost);
                 // At the first look, volunteers have not had the time to ask.

@@ -25,6 +25,29 @@ internal sealed class UnitPages(IObjectStore store)
         return [.. (await Concurrent.SelectAsync(files, file => TryReadAsync<PartReport>(file.Path, ct), ct)).OfType<PartReport>()];
     }
 
+    /// <summary>Records that all pages of a run are written.</summary>
+    public Task WriteAsync(JobRun run, GridShape shape, CancellationToken ct) => WriteAsync(ShapeOf(run), shape, ct);
+
+    public Task<GridShape?> FindShapeAsync(JobRun run, CancellationToken ct) => TryReadAsync<GridShape>(ShapeOf(run), ct);
+
+    /// <summary>The units of a part: those of the first task that asks. After a restart, two tasks may differ in them.</summary>
+    public async Task<IReadOnlyList<int>> ClaimAsync(GridUnits task, CancellationToken ct)
+    {
+        var path = PathOf(task.Job, "claims", task.Part);
+        using var units = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(task.Units, StoredJson.Options));
+        try
+        {
+            await store.WriteAsync(JobFiles.Container, path, units, WriteCondition.IfAbsent, ct);
+            return task.Units;
+        }
+        catch (ConditionFailedException)
+        {
+            return await TryReadAsync<int[]>(path, ct) ?? throw new InvalidDataException($"{JobFiles.Container}/{path} is missing.");
+        }
+    }
+
+    private static string ShapeOf(JobRun run) => $"{JobFiles.Work(run.JobId, run.Run)}shape.json";
+
     private Task<ObjectInfo> WriteAsync<T>(string path, T document, CancellationToken cancellationToken) =>
         store.WriteAsync(JobFiles.Container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options)), WriteCondition.None, cancellationToken);
 

@@ -61,8 +61,8 @@ internal sealed class JobRecovery(IEnumerable<IJobKind> kinds, IObjectStore stor
         {
             // A run commits once, however often its tasks are repeated.
             "batch" or "scoring" or "command" or "subject" or "totals" or WorkflowSpec.Kind => sameRun,
-            // A new run would add the rows again that its table has so far.
-            "grid" when await HasOutputAsync(input.Id, ct) => null,
+            // It resumes: a new run would add the rows again that its table has so far.
+            "grid" when await HasOutputAsync(input.Id, ct) => sameRun,
             // These append to no table, and delete their working files as they go.
             "training" or "evaluation" or "simulation" or "grid" => newRun,
             // It takes the files that still wait. After a commit those are later ones, which must not replace the table again.

@@ -62,11 +62,14 @@ internal sealed class GridHub : IAsyncDisposable
     /// <summary>What the hosts do while the orchestration waits.</summary>
     public Func<Task> WhileWaiting { get; set; } = () => Task.CompletedTask;
 
-    public async Task<JobOutput> RunAsync(int units, string fields = "")
+    /// <summary>Is called before each task that has a result, with a way to run it. An exception ends the orchestration.</summary>
+    public Func<Func<Task>, Task> BeforeTask { get; set; } = _ => Task.CompletedTask;
+
+    public async Task<JobOutput> RunAsync(int units, string fields = "", int restarts = 0)
     {
         var spec = $$"""{ "kind": "grid", "name": "test", "application": "square", "parameters": { "count": {{units}} }, "delayBound": "1h" {{fields}} }""";
         await Store.WriteAsync(JobFiles.Container, JobFiles.Spec(Job), new MemoryStream(Encoding.UTF8.GetBytes(spec)), WriteCondition.None, CancellationToken.None);
-        var input = new GridInput(Job, "test");
+        var input = new GridInput(Job, "test") { Restarts = new JobRestarts(restarts, IsStep: false) };
         while (true)
         {
             object? next = null;
@@ -113,6 +116,7 @@ internal sealed class GridHub : IAsyncDisposable
         context.Setup(c => c.WaitForExternalEvent<bool>(GridOrchestrator.ProgressEvent, It.IsAny<CancellationToken>())).Returns(() => new TaskCompletionSource<bool>().Task);
         context.Setup(c => c.CreateTimer(It.IsAny<DateTime>(), It.IsAny<CancellationToken>())).Returns((DateTime until, CancellationToken _) => WaitAsync(until));
         Activity<GridShape>(context, (a, input) => a.SplitGrid((JobRun)input, CancellationToken.None));
+        Activity<GridJobState>(context, (a, input) => a.ResumeGrid((GridJobState)input, CancellationToken.None));
         Activity<GridStep>(context, (a, input) => a.AdvanceGrid((GridAdvance)input, CancellationToken.None));
         Activity<int>(context, (a, input) => a.ValidateGridUnits((GridUnits)input, CancellationToken.None));
         Activity<PartReport>(context, (a, input) => a.AssimilateGridUnits((GridUnits)input, CancellationToken.None));
@@ -139,6 +143,7 @@ internal sealed class GridHub : IAsyncDisposable
         context.Setup(c => c.CallActivityAsync<T>(It.IsAny<TaskName>(), It.IsAny<object>(), It.IsAny<TaskOptions>()))
             .Returns(async (TaskName _, object input, TaskOptions _) =>
             {
+                await BeforeTask(() => run(Activities(), input));
                 var result = await run(Activities(), input);
                 for (var again = 1; again < _runs; again++)
                     result = await run(Activities(), input);

@@ -118,7 +118,7 @@ public sealed class JobRecoveryTests(StoppingApp app) : IClassFixture<StoppingAp
         AssertRestarted(await app.RunAsync(_id, spec, new Stop(activity)));
 
     [Fact]
-    public async Task Grid_WithAnOutputTable_IsNotRestarted()
+    public async Task Grid_WithAnOutputTable_ResumesItsRunThreeTimes()
     {
         var folder = Directory.CreateDirectory(Path.Combine(app.Root, "store", "datasets", "genes")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "g.fasta"), $">g\n{new string('A', 200)}\n");
@@ -127,8 +127,10 @@ public sealed class JobRecoveryTests(StoppingApp app) : IClassFixture<StoppingAp
             "parameters": { "reference": "genes/g.fasta", "reads": { "count": 1, "length": 30 } }
             """;
 
-        var job = await app.RunAsync(_id, spec, new Stop("SplitGrid"));
+        var job = await app.RunAsync(_id, spec, [new Stop("SplitGrid"), .. Enumerable.Repeat(new Stop("ResumeGrid"), JobRestarts.Max)]);
 
+        var files = Path.Combine(app.Root, "store", JobFiles.Container, _id);
+        Assert.Single(Directory.EnumerateFiles(files, "shape.json", SearchOption.AllDirectories));
         Assert.Equal(JobRestarts.Stopped.Message, job.Error?.Message);
     }
 
