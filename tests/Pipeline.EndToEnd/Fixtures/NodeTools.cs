@@ -15,8 +15,8 @@ internal static class NodeTools
     public static async Task InstallAsync()
     {
         SkipWithoutNode();
-        // One process installs, those that come meanwhile wait for it.
-        await using var gate = await LockAsync(Path.Combine(Path.GetTempPath(), $"pipeline-npm-{Environment.UserName}.lock"));
+        // One process installs, those that come meanwhile wait for it. They do not share a temporary folder.
+        await using var gate = await LockAsync(Path.Combine(Folder, "obj", "npm.lock"));
         if (IsInstalled()) return;
         var npm = OperatingSystem.IsWindows() ? "npm.cmd" : "npm";
         using var process = Process.Start(new ProcessStartInfo(npm, ["ci", "--no-progress"])
