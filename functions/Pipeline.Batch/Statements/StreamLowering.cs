@@ -44,7 +44,7 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
         if (SchemaNames.IsTemporary(name)) throw WrongType($"A {part.Noun()} cannot be temporary. Put it into another schema.");
         if (spec.Checks is not null) throw WrongType("A stream has no checks. Send the rows that break a rule to an alert sink.");
         var planned = new PlannedStatement(spec.Statement!.Operation);
-        var stored = await FindReplacedAsync(name, part, action, ct);
+        var stored = await FindReplacedAsync(name, part, query, action, ct);
         if (stored is not null && action == ViewAction.CreateIfNotExists) return planned;
 
         if (spec.Parameters.Count > 0) query = await QueryPlanner.FillAsync(query, spec.Parameters, ct);
@@ -56,7 +56,7 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
         return planned with { Streams = plan, Notices = plan.Notices };
     }
 
-    private async Task<ViewDefinition?> FindReplacedAsync(string name, StreamPart part, ViewAction action, CancellationToken ct)
+    private async Task<ViewDefinition?> FindReplacedAsync(string name, StreamPart part, string query, ViewAction action, CancellationToken ct)
     {
         var stored = await StreamingViews.FindPartAsync(datasets, name, ct);
         if (stored is null && await datasets.Names.ResolveAsync(name, ct) is null) return null;
@@ -64,7 +64,9 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
             && await datasets.Relations.FindAsync(name, ct) is RefreshedView refreshed
             && await new TableSchedules(datasets).FindAsync(refreshed.Table!, ct) is null)
             return null;
-        if (stored?.Stream!.Kind != part.Kind)
+        // The sink of a view may have been given a stream of its own.
+        var isSameSink = part.Kind == StreamPartKind.ViewSink && stored?.Stream!.Kind == StreamPartKind.QuerySink && stored.Query == query;
+        if (stored?.Stream!.Kind != part.Kind && !isSameSink)
             throw WrongType($"'{name}' already exists, and is not this kind of {part.Noun()}. Choose another name, or drop it first.");
         return action != ViewAction.Create ? stored
             : throw new StorageException($"The {part.Noun()} '{name}' already exists. Write CREATE OR REPLACE.")

@@ -61,7 +61,8 @@ internal sealed class StreamStatements(
 
         // Only now, because the old generations had pending rows of the old types. The new ones retry until their rows fit.
         foreach (var (view, columns) in part.Widened?.AsEnumerable() ?? []) await store.WidenAsync(view, columns, ct);
-        if (before is null && await streams.EmitsTotalsAsync(StreamingViews.StreamOf(part.Name), ct))
+        var isNewView = before is null && part.Definition.Stream!.Kind == StreamPartKind.View;
+        if (isNewView && await streams.EmitsTotalsAsync(StreamingViews.StreamOf(part.Name), ct))
             await store.MarkAsTotalsAsync(part.Name, ct);
     }
 
@@ -164,15 +165,29 @@ internal sealed class StreamStatements(
             throw new SpecException("", $"The sink has the rows of '{other}'. Drop it first.");
     }
 
+    // Whether the sink of a view joins the view's stream, or gets one of its own.
+    private async Task<StreamPartKind> KindOfSinkAsync(
+        ViewDefinition sink, ViewDefinition? replaced, Dictionary<string, ViewDefinition> all, Report report, CancellationToken ct)
+    {
+        EnsureFollowsView(sink, replaced, all);
+        if (replaced?.Stream!.Kind == StreamPartKind.QuerySink) return StreamPartKind.QuerySink;
+        var view = sink.Tables.Values.Single();
+        if (!await views.WouldMissDeletesAsync(sink.Stream!, view, all, ct)) return StreamPartKind.ViewSink;
+        var reason = $"The sink needs a stream of its own, to delete the rows that a correction removes from '{view}'.";
+        if (replaced is not null) throw new SpecException("", $"{reason} Drop it first.");
+        report.Notices.Add($"{reason} It gets all rows of the view.");
+        return StreamPartKind.QuerySink;
+    }
+
     private async Task<PlannedStreams> PlanAsync(string name, ViewDefinition definition, CancellationToken ct)
     {
         var all = await store.ListAsync(ct);
         var replaced = all.GetValueOrDefault(name);
         EnsureNamesNoStep(definition.Tables.Values.Append(name), all);
         var part = PartOptions.Normalize(definition.Stream!) with { CreatedAt = replaced?.Stream!.CreatedAt ?? time.GetUtcNow() };
-        part = part with { InlinesViews = part.Kind is not (StreamPartKind.Source or StreamPartKind.ViewSink) };
         var report = new Report([], []);
-        if (part.Kind == StreamPartKind.ViewSink) EnsureFollowsView(definition, replaced, all);
+        if (part.Kind == StreamPartKind.ViewSink) part = part with { Kind = await KindOfSinkAsync(definition, replaced, all, report, ct) };
+        part = part with { InlinesViews = part.Kind is not (StreamPartKind.Source or StreamPartKind.ViewSink) };
         if (part.Kind == StreamPartKind.Source)
         {
             part = await sources.PlanAsync(part, replaced?.Stream, report.Notices, ct);

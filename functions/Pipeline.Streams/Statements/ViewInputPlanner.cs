@@ -16,18 +16,13 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         string name, IReadOnlyDictionary<string, ViewDefinition> parts, List<string> notices, CancellationToken ct)
     {
         var lower = new Dictionary<string, CompiledStream?>();
-        foreach (var view in LiveViewsOf(name, parts))
-        {
-            // A step is planned before its stream exists.
-            lower[view] = parts[view].Stream!.StepOf is not null ? await FindPlanAsync(view, parts, ct)
-                : (await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct))?.Compiled;
-        }
-
+        foreach (var view in LiveViewsOf(name, parts)) lower[view] = await FindStreamAsync(view, parts, ct);
         if (lower.Count == 0) return null;
         var inputs = new List<ViewInput>();
         foreach (var (view, stream) in lower)
         {
-            var isAppendOnly = stream is { Query.IsWindowed: false, Sinks: [DatasetSink, ..] };
+            var isAppendOnly = stream is { Query.IsWindowed: false, Sinks: [DatasetSink, ..] }
+                && !await WouldMissDeletesAsync(parts[name].Stream!, view, parts, ct);
             inputs.Add(new ViewInput(view, await ColumnsAsync(parts[name], view, parts, ct), isAppendOnly));
         }
 
@@ -81,11 +76,46 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         }
     }
 
+    /// <summary>Whether a sink with a key would keep rows that a view loses when it is recomputed, unless it stores them.</summary>
+    public async Task<bool> WouldMissDeletesAsync(
+        StreamPart sink, string view, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct) =>
+        NeedsDeletes(sink) && await IsRecomputedAsync(view, parts, ct);
+
+    // A hub's key only chooses a partition, and a PostgreSQL table has a key of its own.
+    private static bool NeedsDeletes(StreamPart sink)
+    {
+        var options = sink.ReadOptions();
+        var hasKey = options.ContainsKey("postgres") || (options.ContainsKey("key") && !options.ContainsKey("hub"));
+        return hasKey && options["keepStaleRows"]?.GetValueKind() != JsonValueKind.True;
+    }
+
+    // Whether a corrected window or a late row below a view replaces its table from a snapshot.
+    private async Task<bool> IsRecomputedAsync(string view, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        Nesting.EnsureStack();
+        if (parts.GetValueOrDefault(view)?.Stream!.ViewInputs is not { } inputs) return false;
+        if (await FindStreamAsync(view, parts, ct) is not { Query.IsTotal: false } stream) return false;
+        if (stream.Query.Plan is not RowPlan) return true;
+        foreach (var lower in inputs.Select(input => input.View))
+        {
+            if (await FindStreamAsync(lower, parts, ct) is { Query.IsWindowed: true }) return true;
+            if (await IsRecomputedAsync(lower, parts, ct)) return true;
+        }
+
+        return false;
+    }
+
+    // A step is planned before its stream exists.
+    private async Task<CompiledStream?> FindStreamAsync(
+        string view, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct) =>
+        parts[view].Stream!.StepOf is not null ? await FindPlanAsync(view, parts, ct)
+            : (await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct))?.Compiled;
+
     private async Task<ViewInput?> WithWatermarkAsync(
         string name, IReadOnlyDictionary<string, ViewDefinition> parts, ViewInput input, CompiledStream? lower, CancellationToken ct)
     {
         // A sink with a key can delete the rows of a correction only if the stream has stored them.
-        if (lower is null || (!input.IsAppendOnly && parts[name].Stream!.ReadOptions().ContainsKey("key"))) return null;
+        if (lower is null || (!input.IsAppendOnly && NeedsDeletes(parts[name].Stream!))) return null;
         foreach (var time in ViewWatermarks.AttributesOf(lower).Select(one => one.Column).Intersect(input.Columns.Select(one => one.Name)))
         {
             var timed = input with { IsAppendOnly = true, EventTime = time };

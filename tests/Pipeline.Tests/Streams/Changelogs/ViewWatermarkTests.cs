@@ -77,6 +77,31 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         Assert.Equal(alerts, (await _app.Cluster.AnyHost().Get<AlertStore>().LatestAsync("upper", 100, default)).Count);
     }
 
+    [Theory]
+    [Trait("Tier", "Long")]
+    [InlineData("from bars where n < 3")]
+    [InlineData($"{Moves} qualify move = 0")]
+    [InlineData("select k, window_start from bars group by k, tumble(window_start, '1 minute') having max(n) < 3")]
+    public async Task Correction_ThatRemovesARow_DeletesItFromSinksWithAKey(string query)
+    {
+        const string Sink = "create or replace sink attached from upper with (dataset = 'first', key = 'window_start')";
+        const string Corrected = "select count(*) from first where window_start = date_trunc('minute', epoch_ms(1767600070000))";
+        await _app.RunAsync(Source(), View("bars", Bars), View("upper", query), Sink, Sink);
+        await _app.RunAsync("create sink separate with (dataset = 'second', key = 'window_start') as from upper");
+        SendToBoth(10, 70);
+        await _app.RunAsync("flush");
+        foreach (var stream in (string[])["bars", "attached", "separate"])
+            Assert.IsType<Reply.Done>(await new ClusterSession(_app.Cluster).SendAsync(HttpMethod.Post, $"streams/{stream}/flush"));
+        Assert.Equal("1", await _app.RunAsync("flush", Corrected));
+
+        SendToBoth(80, 130, 190, 250);
+
+        Assert.Equal("0", await _app.RunAsync("flush", Corrected));
+        Assert.Equal(await _app.RunAsync(query), await _app.RunAsync("from first"));
+        Assert.Equal(await _app.RunAsync(query), await _app.RunAsync("from second"));
+        await _app.RunAsync("drop sink attached");
+    }
+
     [Fact]
     [Trait("Tier", "Long")]
     public async Task Window_OverPlainRows_DropsALateEvent_ButNotThoseOfAPartitionThatWasIdle()
@@ -191,6 +216,15 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         Send(0, 1, second: 20);
 
         Assert.Equal("1:5", await _app.RunAsync(View("pairs", Pairs), "flush", "from pairs"));
+    }
+
+    [Fact]
+    public async Task Sink_OfRunningTotals_NeedsNoView()
+    {
+        SendToBoth(10, 70);
+        await _app.RunAsync(Source(), "create sink s with (dataset = 'sums', key = 'k') as select k, sum(n) as n from ticks group by k");
+
+        Assert.Equal("0:4", await _app.RunAsync("flush", "from sums"));
     }
 
     private static string Source(string options = "") =>
