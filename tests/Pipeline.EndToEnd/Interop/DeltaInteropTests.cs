@@ -37,6 +37,7 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
     private RunningApp _app = null!;
     private PipelineClient _client = null!;
     private int _rows;
+    private int _rewrites;
 
     public async Task InitializeAsync()
     {
@@ -136,7 +137,8 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
         var some = s_columns.Where(_ => random.Next(3) > 0)
             .Select(c => $", {c.Values[Math.Min(width, c.Values.Length - 1)]} as {SqlText.Name(c.Name)}");
         var rows = $"select n as id, 'person' || n % 9 as who{string.Concat(some)} from range({first}, {_rows}) r(n)";
-        var file = _folder[$"day{random.Next(5)}.{(step == "csv" ? "csv" : "parquet")}"];
+        // A name from before a rewrite would be rejected.
+        var file = _folder[$"day{_rewrites}-{random.Next(5)}.{(step == "csv" ? "csv" : "parquet")}"];
         switch (step)
         {
             case "parquet" or "pyarrow":
@@ -154,6 +156,7 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
                 break;
             case "replace":
                 await RunAsync("t", "select * from t where id % 7 <> 0", "replace");
+                _rewrites++;
                 break;
             case "stream":
                 await TradeStream.SendAsync(_app.Services,

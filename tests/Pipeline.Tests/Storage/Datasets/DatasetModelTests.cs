@@ -38,6 +38,7 @@ public sealed class DatasetModelTests(ITestOutputHelper output)
         private readonly HashSet<string> _compacted = [];
         private readonly List<(JobRun Run, string Row, bool Replaces)> _jobs = [];
         private int _id;
+        private int _rewrites;
 
         public async Task RunAsync()
         {
@@ -60,7 +61,7 @@ public sealed class DatasetModelTests(ITestOutputHelper output)
 
         private async Task UploadAsync(bool isBad)
         {
-            var (name, kind, hasFractions) = ($"day{random.Next(6)}.csv", random.Next(6), random.Next(4) == 0);
+            var (name, kind, hasFractions) = ($"day{_rewrites}-{random.Next(6)}.csv", random.Next(6), random.Next(4) == 0);
             var rows = Enumerable.Range(0, random.Next(1, 4)).Select(_ => (
                 Id: ++_id,
                 Code: kind == 0 ? $"0{random.Next(1_000)}" : kind == 1 ? $"A{random.Next(10)}" : $"{random.Next(1, 1_000)}",
@@ -121,8 +122,13 @@ public sealed class DatasetModelTests(ITestOutputHelper output)
             }
 
             _rows[""].Add(job.Row);
+            if (job.Replaces) _rewrites++;
             foreach (var name in _rows.Keys.Where(name => job.Replaces && name.Length > 0).ToList())
             {
+                // Its earlier rows cannot be found any more, so it would count twice.
+                var again = await Assert.ThrowsAsync<IncompatibleColumnsException>(
+                    () => dataset.UploadAsync(name, "id,code,amount\n0,1,1\n"));
+                Assert.Contains("before a query rewrote", again.Message, StringComparison.Ordinal);
                 _rows[""].AddRange(_rows[name]);
                 _rows.Remove(name);
                 _compacted.Remove(name);
