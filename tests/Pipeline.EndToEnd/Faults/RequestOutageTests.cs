@@ -43,7 +43,7 @@ public sealed class RequestOutageTests
         var matrix = "%%MatrixMarket matrix coordinate real symmetric\n1 1 1\n1 1 1.0\n"u8.ToArray();
         await app.Store.WriteAsync("datasets", "matrices/a.mtx", new MemoryStream(matrix), WriteCondition.None, default);
         var (remaining, wrong) = (0, new List<string>());
-        app.Store.BeforeLook = Count;
+        app.Store.BeforeLookup = call => Count(call.Container);
         app.Store.Before = call => Task.Run(() => Count(call.Container));
 
         foreach (var (method, path, body) in s_requests)

@@ -35,9 +35,9 @@ internal sealed class TableWriters : IAsyncDisposable
     private TestHost _test = null!;
     private int _count;
 
-    private TableWriters() => Store = new FaultyStore(new DirectoryObjectStore(_root["store"]));
+    private TableWriters() => Store = new StorageClient(new DirectoryObjectStore(_root["store"]));
 
-    public FaultyStore Store { get; }
+    public StorageClient Store { get; }
 
     public HttpClient Http => _test.Client;
 

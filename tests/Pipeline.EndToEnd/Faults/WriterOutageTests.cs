@@ -25,7 +25,7 @@ public sealed class WriterOutageTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _writers = await TableWriters.StartAsync();
-        _writers.Store.BeforeLookAt = path => OutageAt(path)?.BeforeCall();
+        _writers.Store.BeforeLookup = call => OutageAt(call.Path)?.BeforeCall();
         _writers.Store.Before = call => Task.Run(() => OutageAt(call.Path)?.BeforeCall());
         _writers.Store.After = call => Task.Run(() => OutageAt(call.Path)?.AfterWrite(call.Path));
     }

@@ -57,12 +57,12 @@ public sealed class WriterPairTests(ITestOutputHelper output)
         await writers.DropAsync(table);
         return calls;
 
-        async Task PauseAsync(string when, StoreCall call)
+        async Task PauseAsync(string when, StorageRequest call)
         {
             if (call.Container != "datasets" || !call.Path.Contains(table, StringComparison.Ordinal)
                 || Interlocked.Increment(ref calls) != pauseAt)
                 return;
-            place = $"{when} call {pauseAt}, {call.Operation} {call.Path},";
+            place = $"{when} call {pauseAt}, {call.Method} {call.Path},";
             await ((Task)other.Value.WaitAsync(s_maxPause)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

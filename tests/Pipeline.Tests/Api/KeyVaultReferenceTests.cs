@@ -93,10 +93,10 @@ public sealed class KeyVaultReferenceTests : IDisposable
     {
         var pseudonym = await WriteReleasedRingAsync();
         var setting = (PseudonymKeys.Setting, $"{Secret},{Reference}");
-        var store = new FaultyStore(Store);
-        store.AfterLook = () =>
+        var store = new StorageClient(Store);
+        store.AfterLookup = () =>
         {
-            store.AfterLook = () => Task.CompletedTask;
+            store.AfterLookup = () => Task.CompletedTask;
             return PseudonymAsync(setting);
         };
         using var keys = new PseudonymKeys(store, Settings(setting), TimeProvider.System);

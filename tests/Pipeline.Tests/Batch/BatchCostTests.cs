@@ -20,8 +20,8 @@ public sealed class BatchCostTests
     [InlineData("select id, text from s order by text", "", "64KB")]
     public async Task Operations_OfAPlan_AreThoseOfItsRun(string query, string more, string taskSize = "4KB")
     {
-        FaultyStore? store = null;
-        using var bed = new BatchBed(over: inner => store = FaultyStore.Remote(inner));
+        StorageClient? store = null;
+        using var bed = new BatchBed(over: inner => store = StorageClient.Remote(inner));
         for (var i = 0; i < 12; i++)
         {
             bed.Add($"s/{i}.parquet", $"SELECT i::BIGINT AS id, i % 5 AS k, sha256(i::text) AS text FROM range({i} * 400, {i + 1} * 400) r(i)");

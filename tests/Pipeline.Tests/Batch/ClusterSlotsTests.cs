@@ -11,7 +11,7 @@ namespace Pipeline.Tests.Batch;
 /// <summary>In a cluster, the default split follows the slots of its members.</summary>
 public sealed class ClusterSlotsTests : IDisposable
 {
-    private readonly BatchBed _bed = new(over: store => FaultyStore.Remote(store));
+    private readonly BatchBed _bed = new(over: store => StorageClient.Remote(store));
 
     public void Dispose() => _bed.Dispose();
 

@@ -33,7 +33,7 @@ public sealed class DividedTaskTests : IDisposable
     public async Task Run_TheSystemDeniesATaskMemory_ItIsSplitInsteadOfRepeated()
     {
         var denials = 0;
-        using var bed = new BatchBed(over: inner => new FaultyStore(inner)
+        using var bed = new BatchBed(over: inner => new StorageClient(inner)
         {
             Before = call => call.IsChange && call.Path.EndsWith("/shuffle/0-00000", StringComparison.Ordinal) && denials++ == 0
                 ? throw new SqlMemoryException(0, mayHeal: true, "bad allocation", new IOException()) : Task.CompletedTask,

@@ -38,7 +38,7 @@ public sealed class ArrayPropertyTests : IDisposable
         Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         _random = new Random(seed);
         var store = new DirectoryObjectStore(_folder["store"]);
-        var faulty = new FaultyStore(store) { Before = FailSometimes, After = FailSometimes };
+        var faulty = new StorageClient(store) { Before = FailSometimes, After = FailSometimes };
         await using ServiceProvider one = ProgramPolicyTests.Services(_folder, faulty),
             other = ProgramPolicyTests.Services(_folder, faulty);
         _instances = [one, other];
@@ -92,8 +92,8 @@ public sealed class ArrayPropertyTests : IDisposable
             return _random.Next(limit);
     }
 
-    private Task FailSometimes(StoreCall call) =>
-        call.IsChange && Next(40) == 0 ? throw new FaultyStore.KilledException() : Task.CompletedTask;
+    private Task FailSometimes(StorageRequest call) =>
+        call.IsChange && Next(40) == 0 ? throw new StorageClient.KilledException() : Task.CompletedTask;
 
     // Null if the job has failed because of its tasks.
     private async Task<JobOutput?> RunAsync(string id)
@@ -130,7 +130,7 @@ public sealed class ArrayPropertyTests : IDisposable
                     return await (Task<T>)typeof(CommandActivities)
                         .GetMethod(name)!.Invoke(activities, [received, CancellationToken.None])!;
                 }
-                catch (FaultyStore.KilledException)
+                catch (StorageClient.KilledException)
                 {
                     // The activity is delivered again.
                 }

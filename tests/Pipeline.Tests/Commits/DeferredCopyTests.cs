@@ -22,7 +22,7 @@ public sealed class DeferredCopyTests(SharedCluster shared) : IClassFixture<Shar
 
             var writes = _cluster.Storage.TakeRequests()
                 .Where(request => request is { Method: "PUT" or "COPY", IsOfDatasets: true } && DatasetFolders.IsTableFile(request.Path));
-            Assert.Equal(["PUT m_tmp", "COPY m"], writes.Select(request => $"{request.Method} {request.Path.Split('/')[1]}"));
+            Assert.Equal(["PUT m_tmp", "COPY m"], writes.Select(request => $"{request.Method} {request.FullPath.Split('/')[1]}"));
         }
 
         Assert.Equal("2", await _sql.RunAsync("drop table m purge", "undrop table m_backup", "from m_backup"));
@@ -88,7 +88,7 @@ public sealed class DeferredCopyTests(SharedCluster shared) : IClassFixture<Shar
         Assert.Equal("kept@example.org", await _sql.RunAsync("undrop table crm_leads", "from crm_leads"));
     }
 
-    private IReadOnlyList<string> Paths => _cluster.Storage.Objects.Paths(DatasetFolders.Container);
+    private IReadOnlyList<string> Paths => _cluster.Storage.Paths(DatasetFolders.Container);
 
     private List<string> DataFilesOf(string part) =>
         [.. Paths.Where(path => DatasetFolders.IsTableFile(path) && path.Split('/')[0].Contains(part, StringComparison.Ordinal))];

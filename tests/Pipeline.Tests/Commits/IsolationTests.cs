@@ -41,7 +41,7 @@ public sealed class IsolationTests(SharedCluster shared) : IClassFixture<SharedC
         var reader = new ClusterSession(_cluster) { Host = _cluster.Hosts[0] };
         await reader.RunAsync("create table east as select 5 n", "create table west as select 5 n", Total);
         await _one.RunAsync("begin", "update east set n = 1", "update west set n = 9");
-        using var held = _cluster.Storage.Hold(request => request.Path == "datasets/west/_delta_log/00000000000000000001.json");
+        using var held = _cluster.Storage.Hold(request => request.FullPath == "datasets/west/_delta_log/00000000000000000001.json");
 
         var total = reader.RunAsync(Total);
         await held.Sent;

@@ -34,7 +34,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         await _sql.RunAsync("begin", "create table m as select 1 n", "commit", "begin", "create table next as select 2 n");
         await _sql.RunAsync("alter table m rename to m_old", "alter table next rename to m", "commit");
 
-        var entries = _cluster.Storage.TakeRequests().Where(request => request.IsChange).Select(request => request.Path)
+        var entries = _cluster.Storage.TakeRequests().Where(request => request.IsChange).Select(request => request.FullPath)
             .Where(path => path.StartsWith("datasets/m", StringComparison.Ordinal) && DeltaPath.Parse(path) is not null).ToList();
         Assert.NotEmpty(entries);
         Assert.Distinct(entries);
@@ -74,7 +74,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
     public async Task Insert_ThatIsRepeatedAfterItsTableWasRenamed_LeavesTheNextTableOfTheNameAlone()
     {
         await _sql.RunAsync("create table today as select 1 n");
-        using var held = _cluster.Storage.Hold(request => request is { IsChange: true, Path: "datasets/today/_SUCCESS" });
+        using var held = _cluster.Storage.Hold(request => request is { IsChange: true, FullPath: "datasets/today/_SUCCESS" });
         var inserting = new ClusterSession(_cluster).TryAsync("insert into today values (2)");
         var afterCommit = await held.Sent;
         await _sql.RunAsync("alter table today rename to yesterday", "create table today as select 3 n");
@@ -91,7 +91,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         const string Rename = "alter table visits rename to stays";
         await _sql.RunAsync("create table visits as select now() seen");
         await _sql.SendAsync(HttpMethod.Put, "datasets/visits/retention", """{ "column": "seen", "keep": "30d" }""");
-        using var held = _cluster.Storage.Hold(sent => sent is { IsChange: true, Path: $"datasets/stays/{DatasetRetention.FileName}" });
+        using var held = _cluster.Storage.Hold(sent => sent is { IsChange: true, FullPath: $"datasets/stays/{DatasetRetention.FileName}" });
         var renaming = new ClusterSession(_cluster).FailAsync(Rename);
         await held.Sent;
 
@@ -111,7 +111,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
     {
         await _sql.RunAsync($"create table {table} as select 1 n");
         using var held = _cluster.Storage.Hold(
-            request => request.Method == "PUT" && request.Path == $"{Container}/{DeltaPath.Commit(table, 1)}");
+            request => request.Method == "PUT" && request.FullPath == $"{Container}/{DeltaPath.Commit(table, 1)}");
         var deleting = table == "by_job" ? _sql.TryAsync($"drop table {table}") : _sql.SendAsync(HttpMethod.Delete, $"datasets/{table}");
         await _cluster.RestartAsync(await held.Sent);
         held.Release();
@@ -149,7 +149,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
     public async Task Deletion_ThatIsMinutesLate_LeavesTheNextViewOfItsNameAlone()
     {
         await _sql.RunAsync("create view shown as select 1 n");
-        using var held = _cluster.Storage.Hold(request => request is { Method: "DELETE", Path: "datasets/shown/_view.json" });
+        using var held = _cluster.Storage.Hold(request => request is { Method: "DELETE", FullPath: "datasets/shown/_view.json" });
         var dropping = new ClusterSession(_cluster).TryAsync("drop view shown");
         await held.Sent;
         _cluster.Clock.Advance(TimeSpan.FromMinutes(2));
@@ -200,7 +200,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         var host = _cluster.Hosts[0];
         await ExpireAsync(days: 6);
         Assert.NotEmpty(PathsOf("old"));
-        using var held = _cluster.Storage.Hold(request => request.IsChange && DeltaPath.Parse(request.Path) is not null);
+        using var held = _cluster.Storage.Hold(request => request.IsChange && DeltaPath.Parse(request.FullPath) is not null);
         var creating = host.Get<TableCommitter>()
             .CommitAsync("old", _ => new TableChange("WRITE") { Columns = [new("n", "INTEGER")] }, default);
         await held.Sent;
@@ -220,7 +220,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         }
     }
 
-    private List<string> PathsOf(string name) => [.. _cluster.Storage.Objects.Paths(Container).Where(path => path.Split('/')[0] == name)];
+    private List<string> PathsOf(string name) => [.. _cluster.Storage.Paths(Container).Where(path => path.Split('/')[0] == name)];
 
     private Task<byte[]> ReadAsync(string path) => _cluster.Storage.Objects.ReadAllAsync(Container, path, default);
 

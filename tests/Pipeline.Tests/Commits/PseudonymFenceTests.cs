@@ -15,7 +15,7 @@ public sealed class PseudonymFenceTests(SharedCluster shared) : IClassFixture<Sh
         var cluster = shared.Cluster;
         var sql = new ClusterSession(cluster);
         await sql.RunAsync(before);
-        using var held = cluster.Storage.Hold(request => request.IsChange && DeltaPath.Parse(request.Path) is not null);
+        using var held = cluster.Storage.Hold(request => request.IsChange && DeltaPath.Parse(request.FullPath) is not null);
         var writing = sql.RunAsync(write);
         await held.Sent;
 

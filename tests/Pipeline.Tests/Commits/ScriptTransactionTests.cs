@@ -31,7 +31,7 @@ public sealed class ScriptTransactionTests(SharedCluster shared) : IClassFixture
     {
         await _sql.RunAsync("create or replace table rates as select 1 n", $"create table {table} (n int)");
         using var held =
-            _cluster.Storage.Hold(sent => sent.IsChange && sent.Path.StartsWith($"datasets/{table}/_staged/", StringComparison.Ordinal));
+            _cluster.Storage.Hold(sent => sent.IsChange && sent.Path.StartsWith($"{table}/_staged/", StringComparison.Ordinal));
         var running = _sql.RunJobAsync($"{begin}; create schema {table}_once; insert into {table} from rates; commit");
         Assert.Same(held.Sent, await Task.WhenAny(held.Sent, running));
         await _sql.RunAsync("update rates set n = 2");

@@ -32,7 +32,7 @@ public sealed class StagingTests(SharedCluster shared) : IClassFixture<SharedClu
     [InlineData("optional", "create table if not exists optional (n int)", null)]
     public async Task Create_ThatAnEmptyTableOvertakes_LeavesItAlone(string table, string late, string? code)
     {
-        using var held = _cluster.Storage.Hold(request => request.Method == "PUT" && request.Path.Contains("datasets/.claim-"));
+        using var held = _cluster.Storage.Hold(request => request.Method == "PUT" && request.FullPath.Contains("datasets/.claim-"));
         var creating = code is null ? (Task)_one.RunAsync(late) : FailAsync();
         Assert.Same(held.Sent, await Task.WhenAny(held.Sent, creating));
 
@@ -142,7 +142,7 @@ public sealed class StagingTests(SharedCluster shared) : IClassFixture<SharedClu
     {
         await _cluster.AddUserAsync("clerk", "analyst");
         await _one.RunAsync("begin", "create table bids as select 1 n", "grant select on bids to clerk");
-        using var held = _cluster.Storage.Hold(request => request is { IsChange: true, Path: "datasets/bids/_SUCCESS" });
+        using var held = _cluster.Storage.Hold(request => request is { IsChange: true, FullPath: "datasets/bids/_SUCCESS" });
 
         var committing = _one.RunAsync("commit");
         await held.Sent;
@@ -176,7 +176,7 @@ public sealed class StagingTests(SharedCluster shared) : IClassFixture<SharedClu
 
         Assert.Equal(before, Files());
 
-        List<string> Files() => [.. _cluster.Storage.Objects.Paths(DatasetFolders.Container).Where(DatasetFolders.IsTableFile)];
+        List<string> Files() => [.. _cluster.Storage.Paths(DatasetFolders.Container).Where(DatasetFolders.IsTableFile)];
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Commits;
 

@@ -100,7 +100,7 @@ public sealed class TableIdentityTests(SharedCluster shared) : IClassFixture<Sha
     }
 
     private bool HasPolicy(string table) =>
-        shared.Cluster.Storage.Objects.Paths(DatasetFolders.Container).Contains($"{table}/{DataUse.PolicyFile}");
+        shared.Cluster.Storage.Paths(DatasetFolders.Container).Contains($"{table}/{DataUse.PolicyFile}");
 
     private async Task<List<string>> ReadableAsync(params string[] tables)
     {

@@ -17,7 +17,7 @@ internal sealed class GovernedBed : IDisposable
         _own = shared is null ? new TemporaryFolder() : null;
         Time = shared?.Time ?? new FakeTimeProvider(new DateTimeOffset(2026, 1, 31, 12, 0, 0, TimeSpan.Zero));
         Inner = shared?.Inner ?? new DirectoryObjectStore(_own!.Path, Time);
-        Faults = new FaultyStore(Inner);
+        Faults = new StorageClient(Inner);
         Policies = new PolicyStore(Faults, new AppRegion(region), Time);
         Audit = new AuditLog(Inner, new AppRegion(region), Time);
         Rules = new ResidencyRules(Policies, new ResidencyJudge(Policies, new AppRegion(region)), Audit, (id, _) => Task.FromResult(Jobs.GetValueOrDefault(id)), Time);
@@ -30,7 +30,7 @@ internal sealed class GovernedBed : IDisposable
     public IObjectStore Inner { get; }
 
     /// <summary>The store as this app looks for policies in it.</summary>
-    public FaultyStore Faults { get; }
+    public StorageClient Faults { get; }
 
     public PolicyStore Policies { get; }
 

@@ -126,7 +126,8 @@ public sealed class ResidencyTests : IDisposable
             await app.PolicyAsync("datasets/patients", "westeurope");
             app.Jobs["1"] = other.Jobs["1"] = new DataUse("job 1", ["datasets/patients"], ["datasets/out"]);
             looks = 0;
-            app.Faults.AfterLook = () => ++looks == moment ? (onTheSameHost ? app : other).WriteAsJobAsync("1", output) : Task.CompletedTask;
+            app.Faults.AfterLookup = () =>
+                ++looks == moment ? (onTheSameHost ? app : other).WriteAsJobAsync("1", output) : Task.CompletedTask;
 
             await app.WriteAsJobAsync("1", output);
 
@@ -138,9 +139,10 @@ public sealed class ResidencyTests : IDisposable
     public async Task Policy_WrittenWhileItIsLookedFor_CountsOnThisHostAtOnce()
     {
         await _app.DataAsync("datasets/patients");
-        _app.Faults.AfterLook = () => _app.Policies.WriteAsync("datasets/patients", ResidencyPolicy.Of(["eastus"]), WriteCondition.None, default);
+        _app.Faults.AfterLookup = () =>
+            _app.Policies.WriteAsync("datasets/patients", ResidencyPolicy.Of(["eastus"]), WriteCondition.None, default);
         await _app.Policies.FindAsync("datasets/patients", fresh: false, default);
-        _app.Faults.AfterLook = () => Task.CompletedTask;
+        _app.Faults.AfterLookup = () => Task.CompletedTask;
 
         await ExpectAsync("residency/read", () => _app.Store.OpenReadAsync("datasets", "patients/part.parquet", default));
     }

@@ -68,9 +68,9 @@ public sealed class BlobTriggerTests : IDisposable
     [Fact]
     public async Task Blob_InAnIdleAccountOfTenThousand_IsListedSeldomAndStillFound()
     {
-        var (store, time, listings) = (new FaultyStore(new MemoryStore()), new PauseWatch(), 0);
+        var (store, time, listings) = (new StorageClient(new MemoryStore()), new PauseWatch(), 0);
         for (var i = 0; i < 10_000; i++) await store.WriteAsync("things", $"inbox/{i}.bin", Stream.Null, WriteCondition.None, default);
-        store.BeforeLookAt = path => Interlocked.Add(ref listings, path == "inbox/" ? 1 : 0);
+        store.BeforeLookup = call => Interlocked.Add(ref listings, call.Path == "inbox/" ? 1 : 0);
         await using var host = await StartAsync(typeof(Inbox), services => services.AddSingleton<IObjectStore>(store), time);
 
         var end = time.GetUtcNow().AddMinutes(10);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Storage;
 using Pipeline.Tests.Hosting;
 using Pipeline.Tests.Infra;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.InProcess;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Jobs;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.InProcess;
 
@@ -63,7 +64,7 @@ public sealed class FlexTests : IAsyncLifetime
             var id = (string)JsonNode.Parse((await host.SendAsync(HttpMethod.Post, "query", "insert into t values (1, 0)")).Body)!["id"]!;
             await Poll.UntilAsync(() => host.SendAsync(HttpMethod.Get, $"jobs/{id}"), job => job.Body.Contains("Completed"));
             var requests = _cluster.Storage.TakeRequests()
-                .FindAll(request => request.Path.Contains(id) || request.Path.Split('/')[0] is "datasets" or "audit");
+                .FindAll(request => request.FullPath.Contains(id) || request.FullPath.Split('/')[0] is "datasets" or "audit");
             fewest = Math.Min(fewest, StorageRequest.InSequence(requests));
         }
 
@@ -80,7 +81,7 @@ public sealed class FlexTests : IAsyncLifetime
     [LongData("summary.parquet", true)]
     public async Task Insert_WhoseInstanceDiesOrStallsAtAWrite_HappensOnce(string path, bool dies)
     {
-        using var held = _cluster.Storage.Hold(request => request.IsChange && request.Path.Contains(path, StringComparison.Ordinal));
+        using var held = _cluster.Storage.Hold(request => request.IsChange && request.FullPath.Contains(path, StringComparison.Ordinal));
         var response = PostAsync("insert into t values (1, 0)");
         var request = await held.Sent;
         Assert.Equal(HostRoles.Http, _cluster.Hosts[request.Host].Roles);

@@ -83,7 +83,7 @@ public sealed class JobKillTests(SharedCluster shared) : IClassFixture<SharedClu
     }
 
     private static bool IsWriteOfTask(StorageRequest request) =>
-        request is { Method: "PUT", Job: not null } && request.Path.Split('/')[0] is "jobs" or "results" or "datasets" or "models";
+        request is { Method: "PUT", Job: not null } && request.FullPath.Split('/')[0] is "jobs" or "results" or "datasets" or "models";
 
     private async Task<JobView> RunAsync(string kind, string name)
     {

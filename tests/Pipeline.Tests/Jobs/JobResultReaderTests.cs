@@ -12,13 +12,13 @@ public sealed class JobResultReaderTests : IDisposable
     private const int RowsAGroup = 2_048;
 
     private readonly TemporaryFolder _folder = new();
-    private readonly FaultyStore _store;
+    private readonly StorageClient _store;
     private readonly FooterReader _footers;
     private readonly JobResultReader _reader;
 
     public JobResultReaderTests()
     {
-        _store = FaultyStore.Remote(new DirectoryObjectStore(_folder["store"]));
+        _store = StorageClient.Remote(new DirectoryObjectStore(_folder["store"]));
         _footers = new FooterReader(_store);
         _reader = new JobResultReader(_store, _footers, new ParquetFetcher(_store, _footers));
     }

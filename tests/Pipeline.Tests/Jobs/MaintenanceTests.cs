@@ -19,10 +19,10 @@ public sealed class MaintenanceTests
     private readonly IConfiguration _settings = new ConfigurationBuilder().AddInMemoryCollection().Build();
     private readonly DurableTaskClient _client = new Mock<DurableTaskClient>("test").Object;
     private readonly List<string> _runs = [];
-    private readonly FaultyStore _store;
+    private readonly StorageClient _store;
     private string? _failing;
 
-    public MaintenanceTests() => _store = new FaultyStore(new MemoryStore(_time));
+    public MaintenanceTests() => _store = new StorageClient(new MemoryStore(_time));
 
     [Fact]
     public async Task Duties_OfAnAppThatIsOffAtNight_RunOnceForEachStart()

@@ -14,7 +14,7 @@ namespace Pipeline.Tests.Jobs;
 
 /// <summary>
 /// Instances of the app over one store, each with one activity slot, as on Flex Consumption. An activity waits in a queue and runs on a
-/// random free instance. If the store throws <see cref="FaultyStore.KilledException"/>, the instance is replaced and
+/// random free instance. If the store throws <see cref="StorageClient.KilledException"/>, the instance is replaced and
 /// the activity redelivered.
 /// </summary>
 internal sealed class OneSlotInstances<TActivities> : IDisposable
@@ -26,7 +26,7 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
 
     private readonly Func<Action<IServiceCollection>, IServiceProvider> _create;
-    private readonly FaultyStore _counted;
+    private readonly StorageClient _counted;
     private readonly List<IServiceProvider> _free;
     private readonly SemaphoreSlim _slots;
     private readonly Random _random = new(1);
@@ -43,12 +43,12 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
     /// <param name="create">Builds an instance, with the given registrations last.</param>
     public OneSlotInstances(int count, IObjectStore store, Func<Action<IServiceCollection>, IServiceProvider> create)
     {
-        Store = new FaultyStore(store) { Before = BeforeAsync, After = call => Task.FromResult(Written(call.Path).TrySetResult()) };
-        (_create, _counted, _slots) = (create, FaultyStore.Remote(Store), new SemaphoreSlim(count));
+        Store = new StorageClient(store) { Before = BeforeAsync, After = call => Task.FromResult(Written(call.Path).TrySetResult()) };
+        (_create, _counted, _slots) = (create, StorageClient.Remote(Store), new SemaphoreSlim(count));
         _free = [.. Enumerable.Range(0, count).Select(_ => Start())];
     }
 
-    public FaultyStore Store { get; }
+    public StorageClient Store { get; }
 
     public PollingClock Clock { get; } = new();
 
@@ -178,7 +178,7 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
             {
                 return PayloadCodec.Converter.Deserialize<T>(OnResult(await Task.Run(() => InvokeAsync(instance, name, input))))!;
             }
-            catch (FaultyStore.KilledException)
+            catch (StorageClient.KilledException)
             {
                 Interlocked.Increment(ref _kills);
                 instance = Start();
@@ -225,21 +225,21 @@ internal sealed class OneSlotInstances<TActivities> : IDisposable
     private TaskCompletionSource Written(string path) =>
         _written.GetOrAdd(path, _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
-    private async Task BeforeAsync(StoreCall call)
+    private async Task BeforeAsync(StorageRequest call)
     {
-        switch (call.Operation)
+        switch (call.Method)
         {
-            case StoreOperation.Read:
+            case "GET":
                 _reads.AddOrUpdate(call.Path, 1, (_, count) => count + 1);
                 if (AwaitsBlobs is { } part && call.Path.Contains(part, StringComparison.Ordinal))
                     await Written(call.Path).Task;
                 break;
-            case StoreOperation.Delete:
+            case "DELETE":
                 Interlocked.Increment(ref _deletes);
                 break;
-            case StoreOperation.Write when _killAt is { } ending && call.Path.EndsWith(ending, StringComparison.Ordinal):
+            case "PUT" when _killAt is { } ending && call.Path.EndsWith(ending, StringComparison.Ordinal):
                 _killAt = null;
-                throw new FaultyStore.KilledException();
+                throw new StorageClient.KilledException();
         }
     }
 }

@@ -144,7 +144,7 @@ public sealed class SlotLedgerTests
     {
         private readonly Queue<(TaskCompletionSource<string?> End, Task Activity)> _running = [];
         private readonly IConfiguration _settings;
-        private readonly FaultyStore _counted;
+        private readonly StorageClient _counted;
         private int _tasks;
         private long _requests;
         private long _writes;
@@ -153,7 +153,7 @@ public sealed class SlotLedgerTests
         public Pool(int slots)
         {
             _settings = new ConfigurationBuilder().AddInMemoryCollection([new(SlotLedger.Setting, $"{slots}")]).Build();
-            _counted = new FaultyStore(Store) { Before = CountAsync, BeforeLook = _ => Interlocked.Increment(ref _requests) };
+            _counted = new StorageClient(Store) { Before = CountAsync, BeforeLookup = _ => Interlocked.Increment(ref _requests) };
         }
 
         public FakeTimeProvider Time { get; } = new();
@@ -210,7 +210,7 @@ public sealed class SlotLedgerTests
                 await EndOldestAsync();
         }
 
-        private async Task CountAsync(StoreCall call)
+        private async Task CountAsync(StorageRequest call)
         {
             Assert.Contains(call.Container, TwoAccountObjectStore.WorkingContainers);
             Interlocked.Increment(ref _requests);

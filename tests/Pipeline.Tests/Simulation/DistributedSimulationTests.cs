@@ -151,7 +151,7 @@ public sealed class DistributedSimulationTests(ITestOutputHelper log)
         var observed = instances.Store.Before;
         instances.Store.Before = async call =>
         {
-            if (call.Operation == StoreOperation.Write && call.Path.EndsWith("/000000000041/0-1", StringComparison.Ordinal))
+            if (call.Method == "PUT" && call.Path.EndsWith("/000000000041/0-1", StringComparison.Ordinal))
                 await instances.UntilAsync(
                     async () => (await new FigureReader(_store).ReadAsync(Job, 39, s_ct)).Points.Count > 0, ticks: true);
             await observed(call);

@@ -4,6 +4,7 @@ using Pipeline.Jobs;
 using Pipeline.Jobs.Exchange;
 using Pipeline.Simulation;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Simulation;
 
@@ -34,7 +35,7 @@ public sealed class SimulationClusterTests(SimulationClusterTests.Fixture fixtur
         async Task<(int Messages, long Bytes)> ShareAsync(int hosts)
         {
             await RunAsync("blobs", $""" {program}, "ranks": {hosts}, "hosts": {hosts}, "steps": 1 """);
-            var bySender = Requests("PUT", "/messages/").ToLookup(request => Path.GetFileName(request.Path).Split('-')[^2]);
+            var bySender = Requests("PUT", "/messages/").ToLookup(request => Path.GetFileName(request.FullPath).Split('-')[^2]);
             return (bySender.Max(sent => sent.Count()), bySender.Max(sent => sent.Sum(request => request.Bytes)));
         }
     }
@@ -58,12 +59,12 @@ public sealed class SimulationClusterTests(SimulationClusterTests.Fixture fixtur
     public async Task Fields_AfterAKillAnOutageAndAContinuation_AreInTheTableOnce_WithTheSameBits()
     {
         await RunAsync("direct", Spec("plain", 40, 1));
-        using var held = _cluster.Storage.Hold(request => request.Method == "PUT" && request.Path.Contains("/outputs/000000000020/"));
+        using var held = _cluster.Storage.Hold(request => request.Method == "PUT" && request.FullPath.Contains("/outputs/000000000020/"));
         var running = RunAsync("direct", Spec("killed", 40, 3));
         await _cluster.RestartAsync(await held.Sent);
         held.Release();
         var killed = (await running).Output!;
-        Assert.All(Requests("PUT", "/messages/"), request => Assert.Contains("address", request.Path, StringComparison.Ordinal));
+        Assert.All(Requests("PUT", "/messages/"), request => Assert.Contains("address", request.FullPath, StringComparison.Ordinal));
         var half = await RunAsync("redis", Spec("halves", 20, 2));
         await RunAsync("direct", Spec("halves", 40, 3) + $""", "from": "{half.Id}" """);
 
@@ -124,7 +125,7 @@ public sealed class SimulationClusterTests(SimulationClusterTests.Fixture fixtur
 
     private List<StorageRequest> Requests(string method, string folder) =>
         _cluster.Storage.TakeRequests()
-            .FindAll(request => request.Method == method && request.Path.Contains(folder, StringComparison.Ordinal));
+            .FindAll(request => request.Method == method && request.FullPath.Contains(folder, StringComparison.Ordinal));
 
     private async Task<JobView> RunAsync(string transport, string fields)
     {

@@ -23,7 +23,7 @@ internal sealed class SimulationHub
 
     public SimulationHub(params ProgramDefinition[] more) => _more.AddRange(more);
 
-    public FaultyStore Store { get; } = new(new MemoryStore());
+    public StorageClient Store { get; } = new(new MemoryStore());
 
     /// <summary>The legs that hosts were asked for.</summary>
     public List<LegTask> Legs { get; } = [];

@@ -15,7 +15,7 @@ internal sealed class DatasetBed : IDisposable
     {
         _isShared = shared is not null;
         Folder = shared ?? new TemporaryFolder();
-        Store = new FaultyStore(new DirectoryObjectStore(Folder.Path, time));
+        Store = new StorageClient(new DirectoryObjectStore(Folder.Path, time));
         Footers = new FooterReader(Store);
         Listing = new DatasetListing(Store, time);
         Catalog = new DatasetCatalog(Store, Listing, Footers);
@@ -25,7 +25,7 @@ internal sealed class DatasetBed : IDisposable
 
     public TemporaryFolder Folder { get; }
 
-    public FaultyStore Store { get; }
+    public StorageClient Store { get; }
 
     public FooterReader Footers { get; }
 

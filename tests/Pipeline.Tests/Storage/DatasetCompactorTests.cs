@@ -151,7 +151,7 @@ public sealed class DatasetCompactorTests : IDisposable
             await work();
             return false;
         }
-        catch (FaultyStore.KilledException)
+        catch (StorageClient.KilledException)
         {
             return true;
         }

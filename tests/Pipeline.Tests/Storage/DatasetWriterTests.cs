@@ -267,7 +267,7 @@ public sealed class DatasetWriterTests : IDisposable
             {
                 await remover.RemoveAsync("d", s_ct);
             }
-            catch (FaultyStore.KilledException)
+            catch (StorageClient.KilledException)
             {
                 killed = true;
             }

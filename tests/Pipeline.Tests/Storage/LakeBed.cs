@@ -17,7 +17,8 @@ internal sealed class LakeBed : IDisposable
         var connections = new StorageConnections(
             new ConfigurationBuilder().AddInMemoryCollection([new("PipelineConnections:lake:directory", _folder.Path)]).Build());
         Bed = new BatchBed(
-            over: inner => isRemote ? FaultyStore.Remote(new ConnectedStore(inner, connections)) : new ConnectedStore(inner, connections));
+            over: inner => isRemote
+                ? StorageClient.Remote(new ConnectedStore(inner, connections)) : new ConnectedStore(inner, connections));
     }
 
     public BatchBed Bed { get; }

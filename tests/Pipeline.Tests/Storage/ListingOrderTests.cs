@@ -30,10 +30,10 @@ public sealed class ListingOrderTests
     public async Task Listing_RepeatedAfterAnOutageInAnotherOrder_HasEachObjectOnce()
     {
         DataFlow.EnterJob("1");
-        var (time, paths) = (new FakeTimeProvider(), s_paths.ToList());
-        var failing = new FaultyStore(StoreOf(paths))
+        var (time, paths, listed) = (new FakeTimeProvider(), s_paths.ToList(), 0);
+        var failing = new StorageClient(StoreOf(paths))
         {
-            DuringListing = () => throw new StorageException("Away.") { MayHeal = true, IsUnavailable = true },
+            IsListed = _ => ++listed == 2 ? throw new StorageException("Away.") { MayHeal = true, IsUnavailable = true } : true,
         };
 
         var listing = new PatientStore(failing, time).ListAsync("datasets", "", default).Select(file => file.Path).ToListAsync().AsTask();
@@ -66,7 +66,7 @@ public sealed class ListingOrderTests
         await dataset.LoadCopiesAsync();
         Deliver();
         if (isDeleted) await dataset.Store.DeleteAsync("datasets", first, default);
-        var store = new FaultyStore(dataset.Store) { IsListed = path => path != first };
+        var store = new StorageClient(dataset.Store) { IsListed = path => path != first };
         var catalog = new DatasetCatalog(store, new DatasetListing(store), dataset.Writer.Catalog.Footers);
 
         var folder = await new ArrivalInspector(catalog, new ImportReceipts(store)).InspectAsync("t", default);

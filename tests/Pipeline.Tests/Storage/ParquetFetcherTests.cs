@@ -19,12 +19,12 @@ public sealed class ParquetFetcherTests : IDisposable
     private readonly TaskFolder _task = TaskFolder.Create();
     private readonly DuckDb _duck = new();
     private readonly DirectoryObjectStore _directory;
-    private readonly FaultyStore _remote;
+    private readonly StorageClient _remote;
 
     public ParquetFetcherTests()
     {
         _directory = new DirectoryObjectStore(_folder.Path);
-        _remote = FaultyStore.Remote(_directory);
+        _remote = StorageClient.Remote(_directory);
     }
 
     private string FilePath => _folder["datasets", "d", "a.parquet"];

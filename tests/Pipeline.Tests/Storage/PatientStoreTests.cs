@@ -11,7 +11,7 @@ public sealed class PatientStoreTests
     private static readonly CancellationToken s_ct = CancellationToken.None;
 
     private readonly FakeTimeProvider _time = new();
-    private readonly FaultyStore _inner = new(new MemoryStore());
+    private readonly StorageClient _inner = new(new MemoryStore());
     private readonly PatientStore _store;
     private int _calls;
 

@@ -30,7 +30,7 @@ internal sealed class ArrivalApp : IAsyncDisposable
     private ArrivalApp(string? account, (string Name, string Value)[] settings)
     {
         Blobs = account is null ? new DirectoryObjectStore(_folder["store"], _clock) : new BlobObjectStore(new BlobServiceClient(account));
-        Store = new FaultyStore(Blobs);
+        Store = new StorageClient(Blobs);
         _settings = s_disabled.Select(name => (Name: $"AzureWebJobs.{name}.Disabled", Value: "true")).Concat(settings)
             .ToDictionary(setting => setting.Name, string? (setting) => setting.Value);
     }
@@ -39,7 +39,7 @@ internal sealed class ArrivalApp : IAsyncDisposable
     public IObjectStore Blobs { get; }
 
     /// <summary>The storage as the app sees it.</summary>
-    public FaultyStore Store { get; }
+    public StorageClient Store { get; }
 
     /// <summary>The size from which a sweep goes in parts; null for the default.</summary>
     public long? MaxSweptObjects { get; set; }

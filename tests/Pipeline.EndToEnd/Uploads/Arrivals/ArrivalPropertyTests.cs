@@ -58,12 +58,12 @@ public sealed class ArrivalPropertyTests
     }
 
     // The app's own blobs have notifications too.
-    private Task AfterWrite(StoreCall call)
+    private Task AfterWrite(StorageRequest call)
     {
         var isOfArrival = call.Container == "datasets" || call.Path.Split('/')[0] is "inbox" or "uploads" or "receipts";
         if (!isOfArrival) return Task.CompletedTask;
-        if (call is { Operation: StoreOperation.Write, Container: "jobs" }) _written.Enqueue($"jobs/{call.Path}");
-        return Interlocked.Decrement(ref _writesUntilCrash) == 0 ? throw new FaultyStore.KilledException() : Task.CompletedTask;
+        if (call is { Method: "PUT", Container: "jobs" }) _written.Enqueue($"jobs/{call.Path}");
+        return Interlocked.Decrement(ref _writesUntilCrash) == 0 ? throw new StorageClient.KilledException() : Task.CompletedTask;
     }
 
     private async Task DisturbAsync(ArrivalApp app, Random random)

@@ -100,10 +100,10 @@ public sealed class ArrivalTests
         for (var i = 10; i < 30; i++) await app.CopyAsync($"datasets/d{i}/_notes", "");
         await app.CopyAsync("datasets/last/a.csv", "id\n1\n");
         var listed = new List<string>();
-        app.Store.BeforeLookAt = path =>
+        app.Store.BeforeLookup = call =>
         {
-            if (path is not ("d10/" or "d29/")) return;
-            listed.Add(path);
+            if (call.Path is not ("d10/" or "d29/")) return;
+            listed.Add(call.Path);
             if (listed.Count == 2) throw new IOException("The instance was replaced.");
         };
 

@@ -31,7 +31,7 @@ internal sealed class StreamBed : IDisposable
     public StreamBed(int partitions = 1, bool hasLeases = false)
     {
         Time = new FakeTimeProvider(s_start);
-        Store = new FaultyStore(new DirectoryObjectStore(_folder.Path, Time));
+        Store = new StorageClient(new DirectoryObjectStore(_folder.Path, Time));
         Hubs = new FakeHubs(Time, partitions);
         _leases = hasLeases ? new ExpiringLeases(Time) : null;
     }
@@ -41,7 +41,7 @@ internal sealed class StreamBed : IDisposable
 
     public FakeTimeProvider Time { get; }
 
-    public FaultyStore Store { get; }
+    public StorageClient Store { get; }
 
     public FakeHubs Hubs { get; }
 

@@ -9,7 +9,7 @@ namespace Pipeline.Tests.Batch.Apply;
 /// <summary>An app over remote storage with one batch function, which is named <c>f</c>.</summary>
 internal sealed class FunctionBed(Delegate function, Action<IServiceCollection>? configure = null) : IDisposable
 {
-    public BatchBed Bed { get; } = new(over: store => FaultyStore.Remote(store), configure: services =>
+    public BatchBed Bed { get; } = new(over: store => StorageClient.Remote(store), configure: services =>
     {
         services.AddBatchFunction("f", function);
         configure?.Invoke(services);

@@ -58,7 +58,7 @@ public sealed class FunctionValueTests
 
         Assert.Null(await app.TryAsync("select * from t", FunctionBed.By("k")));
 
-        var (reads, writes) = ((FaultyStore)app.Bed.Get<IObjectStore>()).Take();
+        var (reads, writes) = ((StorageClient)app.Bed.Get<IObjectStore>()).Take();
         Assert.True(reads <= 60 && writes <= 40, $"{reads} reads and {writes} writes");
         Assert.InRange(app.Bed.Reports.Sum(task => task.Report.BytesRead + task.Report.Bytes), 1, 1 << 20); // The table has over 3 MB.
     }
@@ -71,7 +71,7 @@ public sealed class FunctionValueTests
 
         Assert.Null(await app.TryAsync("select *, 1 as same, 2 as same from t", FunctionBed.By("k"), new { memoryPerTask = "128MB" }));
 
-        var (reads, writes) = ((FaultyStore)app.Bed.Get<IObjectStore>()).Take();
+        var (reads, writes) = ((StorageClient)app.Bed.Get<IObjectStore>()).Take();
         Assert.True(reads <= 75 && writes <= 40, $"{reads} reads and {writes} writes");
         await app.AssertResultAsync("select k, sum(id)::bigint as total from t group by k");
     }

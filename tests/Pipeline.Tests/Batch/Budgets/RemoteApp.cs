@@ -8,6 +8,7 @@ using Pipeline.Storage;
 using Pipeline.Tests.Hosting;
 using Pipeline.Tests.Infra;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch.Budgets;
 
@@ -82,7 +83,7 @@ internal sealed class RemoteApp(SimulatedStorage store) : IAsyncDisposable
         store.TakeRequests();
         await RunAsync(line, key);
         // The history of queries is written in batches, which no request waits for.
-        return store.TakeRequests().FindAll(request => !request.Path.StartsWith("queries/", StringComparison.Ordinal));
+        return store.TakeRequests().FindAll(request => !request.FullPath.StartsWith("queries/", StringComparison.Ordinal));
     }
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();

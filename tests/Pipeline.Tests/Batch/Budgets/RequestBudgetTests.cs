@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Budgets;
@@ -143,7 +144,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
 
         await DropAsync();
         await _app.RunAsync("create table last (n int)");
-        Assert.DoesNotContain(await _app.RequestsOfAsync("drop table last"), request => request.Path.Contains("/upload"));
+        Assert.DoesNotContain(await _app.RequestsOfAsync("drop table last"), request => request.FullPath.Contains("/upload"));
 
         await using var other = await RemoteApp.StartAsync(_app.Store);
         await other.RunAsync("insert into t values (-1, 0)");

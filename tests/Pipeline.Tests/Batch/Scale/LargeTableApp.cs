@@ -85,7 +85,7 @@ public sealed partial class LargeTableApp : IAsyncLifetime
     [GeneratedRegex(@"(?<=\d)T(?=\d\d:)")]
     private static partial Regex IsoSeparator();
 
-    private int FilesRead() => App.Store.TakeRequests().Select(request => request.Path)
+    private int FilesRead() => App.Store.TakeRequests().Select(request => request.FullPath)
         .Where(path => path.StartsWith("datasets/", StringComparison.Ordinal) && path.EndsWith(".parquet", StringComparison.Ordinal))
         .Distinct().Count();
 }

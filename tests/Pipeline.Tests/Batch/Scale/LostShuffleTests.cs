@@ -7,7 +7,7 @@ namespace Pipeline.Tests.Batch.Scale;
 /// <summary>Shuffle output that is lost after some tasks have read it.</summary>
 public sealed class LostShuffleTests : IDisposable
 {
-    private readonly BatchBed _bed = new(over: inner => FaultyStore.Remote(inner));
+    private readonly BatchBed _bed = new(over: inner => StorageClient.Remote(inner));
 
     public LostShuffleTests()
     {

@@ -19,7 +19,7 @@ public sealed class ManyFilesTests : IDisposable
     private readonly HashSet<string> _read = [];
 
     public ManyFilesTests() => _bed = new BatchBed(
-        over: inner => FaultyStore.Remote(new FaultyStore(inner) { Before = RecordAsync }),
+        over: inner => StorageClient.Remote(new StorageClient(inner) { Before = RecordAsync }),
         settings: new() { ["PipelineTaskDisk"] = "8MB" });
 
     public void Dispose() => _bed.Dispose();
@@ -75,11 +75,11 @@ public sealed class ManyFilesTests : IDisposable
 
     private static string Options(string taskSize) => $$""", "options": { "taskSize": "{{taskSize}}" }""";
 
-    private Task RecordAsync(StoreCall call)
+    private Task RecordAsync(StorageRequest call)
     {
         lock (_read)
         {
-            if (call.Operation == StoreOperation.Read) _read.Add(call.Path);
+            if (call.Method == "GET") _read.Add(call.Path);
         }
 
         return Task.CompletedTask;

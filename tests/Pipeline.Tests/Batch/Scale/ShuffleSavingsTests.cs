@@ -12,7 +12,7 @@ public sealed class ShuffleSavingsTests : IDisposable
     private const int Files = 4;
     private const int RowsPerFile = 40_000;
 
-    private readonly BatchBed _bed = new(over: inner => FaultyStore.Remote(inner));
+    private readonly BatchBed _bed = new(over: inner => StorageClient.Remote(inner));
 
     public ShuffleSavingsTests()
     {
@@ -58,7 +58,7 @@ public sealed class ShuffleSavingsTests : IDisposable
     [Fact]
     public async Task Scan_OfRemoteFiles_RunsInBundles_ThatFitTheDisk()
     {
-        using var bed = new BatchBed(over: inner => FaultyStore.Remote(inner), settings: new() { ["PipelineTaskDisk"] = "600KB" });
+        using var bed = new BatchBed(over: inner => StorageClient.Remote(inner), settings: new() { ["PipelineTaskDisk"] = "600KB" });
         for (var i = 0; i < 13; i++) bed.Add($"t/{i:D2}.parquet", $"SELECT hash(range, {i}) AS k FROM range(4000)");
         var (run, shape) = await bed.PlanAsync(
             BedQueries.Spec("t", "select count(k) from t", """, "options": { "taskSize": "40KB", "parallelTasks": 1 }"""));

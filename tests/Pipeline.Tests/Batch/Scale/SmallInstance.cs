@@ -29,7 +29,7 @@ internal sealed class SmallInstance : IDisposable
     {
         _disk = new ProcessFolder(_temp.Path);
         _bed = new BatchBed(
-            over: inner => new FaultyStore(FaultyStore.Remote(inner)) { Before = BeforeAsync },
+            over: inner => new StorageClient(StorageClient.Remote(inner)) { Before = BeforeAsync },
             settings: new() { ["PipelineTaskDisk"] = $"{DiskBytes >> 10}KB" }, configure: configure);
         _bed.Get<BatchPlanner>().MaxDirectPartitions = 16;
     }
@@ -124,7 +124,7 @@ internal sealed class SmallInstance : IDisposable
         {
             return await (task.Level == 0 ? _bed.Activities.RunStageTask(task, default) : _bed.Activities.RunMergeTask(task, default));
         }
-        catch (FaultyStore.KilledException)
+        catch (StorageClient.KilledException)
         {
             Kills++;
             return null;
@@ -135,13 +135,13 @@ internal sealed class SmallInstance : IDisposable
         }
     }
 
-    private Task BeforeAsync(StoreCall call)
+    private Task BeforeAsync(StorageRequest call)
     {
         // A task has all its inputs and outputs on the disk when it writes. Reads are far more, so only some of them look.
         lock (_random)
         {
             if (!call.IsChange && _random.Next(64) > 0) return Task.CompletedTask;
-            if (_mayKill && call.IsChange && _random.Next(WritesPerKill) == 0) throw new FaultyStore.KilledException();
+            if (_mayKill && call.IsChange && _random.Next(WritesPerKill) == 0) throw new StorageClient.KilledException();
         }
 
         var used = SizeOf(new DirectoryInfo(_temp.Path));

@@ -40,8 +40,8 @@ public sealed class ShuffleFaultTests(ITestOutputHelper output)
 
     private static async Task CheckAsync(int[] steps, Trouble trouble, Random random)
     {
-        FaultyStore? store = null;
-        using var bed = new BatchBed(over: inner => store = new FaultyStore(inner));
+        StorageClient? store = null;
+        using var bed = new BatchBed(over: inner => store = new StorageClient(inner));
         for (var i = 0; i < 3; i++)
             bed.Add($"s/{i}.parquet", $"SELECT i::BIGINT AS id, i % 4 AS k, i % 90 AS w FROM range({i} * {Rows / 3}, {i + 1} * {Rows / 3}) r(i)");
         var (run, shape) = await bed.PlanAsync(
@@ -49,10 +49,10 @@ public sealed class ShuffleFaultTests(ITestOutputHelper output)
         Assert.Equal(["shuffle 1", "reduce 2", "sort 3", "write"], shape.Stages.Select(s => s.Name));
         var faults = new Queue<int>(steps);
         var calls = 0;
-        store!.After = call => trouble == Trouble.LosesAnswers && call.Operation == StoreOperation.Write && Interlocked.Increment(ref calls) % 7 == 0 ? FailAsync() : Task.CompletedTask;
+        store!.After = call => trouble == Trouble.LosesAnswers && call.Method == "PUT" && Interlocked.Increment(ref calls) % 7 == 0 ? FailAsync() : Task.CompletedTask;
         store.Before = call => trouble switch
         {
-            Trouble.FailsReads when call.Operation == StoreOperation.Read && Interlocked.Increment(ref calls) % 23 == 0 => FailAsync(),
+            Trouble.FailsReads when call.Method == "GET" && Interlocked.Increment(ref calls) % 23 == 0 => FailAsync(),
             Trouble.IsSlow => Task.Delay(Wait()),
             _ => Task.CompletedTask,
         };
@@ -96,7 +96,7 @@ public sealed class ShuffleFaultTests(ITestOutputHelper output)
                         return await work();
                     return (await Task.WhenAll(Task.Run(work), Task.Run(work)))[0];
                 }
-                catch (Exception e) when (e is FaultyStore.KilledException or StorageException { MayHeal: true })
+                catch (Exception e) when (e is StorageClient.KilledException or StorageException { MayHeal: true })
                 {
                     Assert.Contains(await CountAsync(), new[] { 0, Rows });
                 }

@@ -103,7 +103,7 @@ public sealed class ClusteringTests : IDisposable
         var (before, run, isCancelled) = (await Bed.SqlAsync(Checksum), await Bed.BeginAsync(sql), false);
         _t.Store.Before = async call =>
         {
-            if (isCancelled || call.Operation != StoreOperation.Write || !DeltaPath.IsOfLog(call.Path)) return;
+            if (isCancelled || call.Method != "PUT" || !DeltaPath.IsOfLog(call.Path)) return;
             isCancelled = true;
             await Bed.CleanUpAsync(run.JobId);
         };

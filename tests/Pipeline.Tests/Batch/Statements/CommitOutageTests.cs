@@ -27,8 +27,8 @@ public sealed class CommitOutageTests
 
     private static async Task<bool> IsInterruptedAsync(string sql, string commitPath, int remainingCalls)
     {
-        FaultyStore store = null!;
-        using var bed = new BatchBed(over: inner => store = new FaultyStore(inner));
+        StorageClient store = null!;
+        using var bed = new BatchBed(over: inner => store = new StorageClient(inner));
         await bed.SqlAsync("create table t as select 1 as id");
         await bed.SqlAsync("insert into t values (2)");
         var isSelect = sql.StartsWith("select", StringComparison.Ordinal);
@@ -36,7 +36,7 @@ public sealed class CommitOutageTests
         Assert.Null(await bed.WriteFilesAsync(run));
         var hasCommitted = false;
         store.After = call => Task.FromResult(hasCommitted |= call.Path.StartsWith(commitPath, StringComparison.Ordinal));
-        store.BeforeLook = _ => FailIfDue();
+        store.BeforeLookup = _ => FailIfDue();
         store.Before = _ => Task.Run(FailIfDue);
 
         var outcome = await bed.Activities.RunFinalTask(run, default);

@@ -90,12 +90,12 @@ public sealed class CopyIntoTests(ITestOutputHelper output)
             Directory.CreateDirectory(_folder["in"]);
             var settings = new ConfigurationBuilder().AddInMemoryCollection([new("PipelineConnections:lake:directory", _folder.Path)])
                 .Build();
-            Bed = new BatchBed(over: inner => Store = new FaultyStore(new ConnectedStore(inner, new StorageConnections(settings))));
+            Bed = new BatchBed(over: inner => Store = new StorageClient(new ConnectedStore(inner, new StorageConnections(settings))));
         }
 
         public BatchBed Bed { get; }
 
-        public FaultyStore Store { get; private set; } = null!;
+        public StorageClient Store { get; private set; } = null!;
 
         public void Write(string name, string text) => Write(name, path => File.WriteAllText(path, text));
 

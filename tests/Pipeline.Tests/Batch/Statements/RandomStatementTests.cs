@@ -22,7 +22,7 @@ public sealed class RandomStatementTests(ITestOutputHelper output)
     {
         var seed = int.Parse(Environment.GetEnvironmentVariable("PIPELINE_SEED") ?? "37", CultureInfo.InvariantCulture);
         var random = new Random(seed + (isPartitioned ? 1 : 0));
-        using var bed = new BatchBed(over: isSplit ? store => FaultyStore.Remote(store) : null);
+        using var bed = new BatchBed(over: isSplit ? store => StorageClient.Remote(store) : null);
         Directory.CreateDirectory(bed.Folder["datasets", "t"]);
         for (var file = 0; file < 3; file++)
             bed.Duck.Write(Range(file * 6_000, (file + 1) * 6_000, 1), bed.Folder["datasets", $"t/{file}.parquet"], "ROW_GROUP_SIZE 2048");

@@ -9,10 +9,10 @@ namespace Pipeline.Tests.Batch.Statements;
 public sealed class SmallWriteTests : IDisposable
 {
     private readonly BatchBed _bed;
-    private FaultyStore _store = null!;
+    private StorageClient _store = null!;
     private int _tables;
 
-    public SmallWriteTests() => _bed = new BatchBed(over: store => _store = new FaultyStore(store));
+    public SmallWriteTests() => _bed = new BatchBed(over: store => _store = new StorageClient(store));
 
     // The random values differ between attempts, so files of two attempts would not add up to these rows.
     public static TheoryData<string, string, string> Statements => new()
@@ -35,8 +35,8 @@ public sealed class SmallWriteTests : IDisposable
             // The files of a killed attempt in other partitions than the next one's would stay until the table's upkeep.
             var (run, target) = await SubmitAsync(sql.Replace("random() < 0.5", "true", StringComparison.Ordinal));
             var writes = 0;
-            _store.Before = _ => writes >= step ? throw new FaultyStore.KilledException() : Task.CompletedTask;
-            _store.After = _ => Interlocked.Increment(ref writes) >= step ? throw new FaultyStore.KilledException() : Task.CompletedTask;
+            _store.Before = _ => writes >= step ? throw new StorageClient.KilledException() : Task.CompletedTask;
+            _store.After = _ => Interlocked.Increment(ref writes) >= step ? throw new StorageClient.KilledException() : Task.CompletedTask;
             await Record.ExceptionAsync(() => _bed.Activities.StartBatch(run, default));
             wasKilled = writes >= step;
             _store.Before = _store.After = _ => Task.CompletedTask;

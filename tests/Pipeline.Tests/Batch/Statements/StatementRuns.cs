@@ -113,14 +113,14 @@ internal static class StatementRuns
     }
 
     /// <summary>Crashes the rest of a job at one of its writes, and retries it.</summary>
-    public static async Task<string> EndDespiteCrashAsync(this BatchBed bed, JobRun run, FaultyStore store, int step)
+    public static async Task<string> EndDespiteCrashAsync(this BatchBed bed, JobRun run, StorageClient store, int step)
     {
         store.KillAt(step);
         try
         {
             return await bed.EndAsync(run);
         }
-        catch (FaultyStore.KilledException)
+        catch (StorageClient.KilledException)
         {
             return await bed.EndAsync(run);
         }

@@ -10,9 +10,9 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
     private const string Refusal = "'sales' exists, and SQL cannot tell names apart by case";
 
     private readonly BatchBed _bed;
-    private FaultyStore _store = null!;
+    private StorageClient _store = null!;
 
-    public TableCaseTests() => _bed = new BatchBed(over: store => _store = new FaultyStore(store));
+    public TableCaseTests() => _bed = new BatchBed(over: store => _store = new StorageClient(store));
 
     private IEnumerable<string> Entries =>
         Directory.GetFileSystemEntries(_bed.Folder["datasets"]).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal);
@@ -116,7 +116,7 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
         }, default);
         await isWriting.Task;
         // The second has found no dataset, and withdraws its claim.
-        _store.After = call => Task.FromResult(call.Operation == StoreOperation.Delete && mayWrite.TrySetResult());
+        _store.After = call => Task.FromResult(call.Method == "DELETE" && mayWrite.TrySetResult());
 
         await Assert.ThrowsAsync<StorageException>(() => names.CreateAsync("STOCK", () => WriteAsync("STOCK"), default));
 
@@ -176,7 +176,7 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Resolve_OfTheExactNameOfACachedTable_ListsNothing()
     {
-        var store = FaultyStore.Remote(_store);
+        var store = StorageClient.Remote(_store);
         using var log = new DeltaLog(store, TimeProvider.System);
         await log.FindAsync("sales", default);
         store.Take();

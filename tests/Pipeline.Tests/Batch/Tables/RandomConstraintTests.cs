@@ -22,7 +22,7 @@ public sealed class RandomConstraintTests(TestDatabase postgres, ITestOutputHelp
     public async Task Statements_OneAfterAnother_EndAsInPostgres(int seed)
     {
         var random = new Random(TestTier.Seed(61) + seed);
-        using var bed = new BatchBed(over: seed % 4 < 2 ? store => FaultyStore.Remote(store) : null);
+        using var bed = new BatchBed(over: seed % 4 < 2 ? store => StorageClient.Remote(store) : null);
         const string Create = $"create table t (id int primary key {Deferrable}, a int default 2 check (a <> 4), s text, p int default 0)";
         Assert.True(Succeeds($"drop table if exists t; {Create}"));
         await bed.ExecuteAsync(seed % 2 == 1 ? $"{Create} partitioned by (p)" : Create);

@@ -118,7 +118,7 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
         Require(reply is Reply.Done, "The erasure has failed.");
         _possible = _possible.ConvertAll(state => state.WithoutRow(_person));
         await CheckAsync();
-        foreach (var path in cluster.Storage.Objects.Paths(DatasetFolders.Container).Where(DeltaPath.IsInLogFolder))
+        foreach (var path in cluster.Storage.Paths(DatasetFolders.Container).Where(DeltaPath.IsInLogFolder))
         {
             var content = await cluster.Storage.Objects.ReadAllAsync(DatasetFolders.Container, path, default);
             Require(content.AsSpan().IndexOf(Encoding.UTF8.GetBytes($"{_person}\\\"")) < 0, $"'{path}' has the erased person.");

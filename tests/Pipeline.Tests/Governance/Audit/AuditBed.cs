@@ -73,31 +73,31 @@ internal sealed class AuditBed(MemoryStore? store = null)
 /// <summary>A process with its own way to the store.</summary>
 internal sealed class AuditInstance
 {
-    private readonly ConcurrentQueue<StoreCall> _requests = new();
+    private readonly ConcurrentQueue<StorageRequest> _requests = new();
 
     public AuditInstance(IObjectStore store, TimeProvider time, bool sealsOnDispose)
     {
-        Faults = new FaultyStore(store);
-        var counted = new FaultyStore(Faults)
+        Faults = new StorageClient(store);
+        var counted = new StorageClient(Faults)
         {
             Before = call =>
             {
                 _requests.Enqueue(call);
                 return Task.CompletedTask;
             },
-            BeforeLookAt = path => _requests.Enqueue(new StoreCall(StoreOperation.Read, AuditLog.Container, path)),
+            BeforeLookup = _requests.Enqueue,
         };
         Log = new AuditLog(new PatientStore(counted, time), new AppRegion("westeurope"), time) { SealsOnDispose = sealsOnDispose };
     }
 
-    public FaultyStore Faults { get; }
+    public StorageClient Faults { get; }
 
     public AuditLog Log { get; }
 
     /// <summary>The requests since the last call.</summary>
-    public List<StoreCall> TakeRequests()
+    public List<StorageRequest> TakeRequests()
     {
-        List<StoreCall> requests = [.. _requests];
+        List<StorageRequest> requests = [.. _requests];
         _requests.Clear();
         return requests;
     }

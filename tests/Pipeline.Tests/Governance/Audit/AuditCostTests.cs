@@ -20,7 +20,7 @@ public sealed class AuditCostTests
 
         await instance.AppendAsync("d");
 
-        Assert.Equal([new StoreCall(StoreOperation.Write, "audit", BatchPath(1, 2))], instance.TakeRequests());
+        Assert.Equal([$"PUT audit/{BatchPath(1, 2)}"], instance.TakeRequests().Select(request => $"{request.Method} {request.FullPath}"));
     }
 
     [Fact]

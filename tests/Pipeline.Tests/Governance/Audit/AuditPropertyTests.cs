@@ -161,7 +161,7 @@ public sealed class AuditPropertyTests
             Assert.True(error is null or StorageException, error?.ToString());
             instance.Faults.Before = instance.Faults.After = _ => Task.CompletedTask;
 
-            Task Fail(StoreCall call) =>
+            Task Fail(StorageRequest call) =>
                 call.IsChange && Interlocked.Decrement(ref remaining) == 0 ? throw new StorageException("Lost.") : Task.CompletedTask;
         }
     }

@@ -83,7 +83,8 @@ public sealed class OutputTableTests
     {
         await using var grid = await GridCluster.StartAsync(instances: 1);
         await grid.SubmitAsync("job", units: 10, Output + """, "minQuorum": 1""");
-        using var late = grid.Storage.Hold(request => request.Method == "PUT" && request.Path.StartsWith(folder, StringComparison.Ordinal));
+        using var late =
+            grid.Storage.Hold(request => request.Method == "PUT" && request.FullPath.StartsWith(folder, StringComparison.Ordinal));
         await (await grid.JoinAsync(1))[0].WorkAsync(tasks: 9);
         await late.Sent;
 

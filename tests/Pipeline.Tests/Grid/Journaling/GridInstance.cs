@@ -17,14 +17,14 @@ internal sealed class GridInstance : IAsyncDisposable
     public GridInstance(MemoryStore objects)
     {
         var settings = new GridSettings();
-        Store = new FaultyStore(objects);
+        Store = new StorageClient(objects);
         _shards = new GridShards(Store, settings, new GridWakeups(Clock), Clock, NullLogger<GridShards>.Instance, Topology.Distributed);
         Scheduler = new GridScheduler(_shards, settings, Clock);
     }
 
     public FakeTimeProvider Clock { get; } = new(GridRuns.Start);
 
-    public FaultyStore Store { get; }
+    public StorageClient Store { get; }
 
     public GridScheduler Scheduler { get; }
 

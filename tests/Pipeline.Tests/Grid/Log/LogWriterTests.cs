@@ -10,12 +10,12 @@ public sealed class LogWriterTests
 {
     private readonly FakeTimeProvider _time = new(GridRuns.Start);
     private readonly MemoryStore _memory;
-    private readonly FaultyStore _store;
+    private readonly StorageClient _store;
 
     public LogWriterTests()
     {
         _memory = new MemoryStore(_time);
-        _store = new FaultyStore(_memory);
+        _store = new StorageClient(_memory);
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class LogWriterTests
         // The second snapshot's own steps: its write, and each deletion that follows.
         for (var step = 1; step <= 40; step++)
         {
-            var store = new FaultyStore(_memory.Copy());
+            var store = new StorageClient(_memory.Copy());
             var dying = GridRuns.Writer(store, _time);
             await dying.CatchUpAsync(default);
             store.KillAt(step);

@@ -1,6 +1,7 @@
 using System.Text;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Grid.Scale;
@@ -72,7 +73,7 @@ public sealed class CrowdTests(ITestOutputHelper output)
         {
             var folder = folders[kill % folders.Length];
             using var held = grid.Storage.Hold(
-                request => request.Method == "PUT" && request.Path.StartsWith(folder, StringComparison.Ordinal),
+                request => request.Method == "PUT" && request.FullPath.StartsWith(folder, StringComparison.Ordinal),
                 skipped: kill == 0 ? 4 : 1);
             Assert.Same(held.Sent, await Task.WhenAny(held.Sent, job));
             await grid.Cluster.RestartAsync(await held.Sent);

@@ -1,5 +1,6 @@
 using Pipeline.Grid.Scheduling;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Grid.Scale;
@@ -49,7 +50,8 @@ public sealed class GridBudgetTests(ITestOutputHelper output)
         Assert.InRange(large.UnitsInMemory, 1, 20_250);
     }
 
-    private static string KindOf(StorageRequest request) => $"{request.Method} {string.Join('/', request.Path.Split('/')[..^1].Take(3))}";
+    private static string KindOf(StorageRequest request) =>
+        $"{request.Method} {string.Join('/', request.FullPath.Split('/')[..^1].Take(3))}";
 
     private static async Task RunAsync(GridCluster grid, SimulatedVolunteer[] volunteers, int units, int tasksPerRequest)
     {

@@ -5,6 +5,7 @@ using Pipeline.Grid.Applications;
 using Pipeline.Grid.Limits;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Grid.Scale;
 

@@ -68,5 +68,5 @@ public sealed class SmallResultTests
         Assert.Equal(20, (await grid.Cluster.WaitForJobAsync(accepted)).Output!.Rows);
     }
 
-    private static bool IsOfResult(StorageRequest request) => request.Path.StartsWith("grid/results/", StringComparison.Ordinal);
+    private static bool IsOfResult(StorageRequest request) => request.FullPath.StartsWith("grid/results/", StringComparison.Ordinal);
 }

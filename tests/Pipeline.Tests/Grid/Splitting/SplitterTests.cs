@@ -14,7 +14,7 @@ public sealed class SplitterTests
 {
     private static readonly JobRun Run = new("job", "r1");
 
-    private readonly FaultyStore _store = new(new MemoryStore());
+    private readonly StorageClient _store = new(new MemoryStore());
 
     [Fact]
     public async Task Split_InputsThatTakeLongToWrite_HoldsOnlyThoseInMemoryThatAreBeingWritten()
@@ -70,7 +70,7 @@ public sealed class SplitterTests
         _store.Before = async call =>
         {
             // Between the reading for its name and the reading for the copy.
-            if (call is { Operation: StoreOperation.Read, Container: DatasetFolders.Container } && ++reads == 2)
+            if (call is { Method: "GET", Container: DatasetFolders.Container } && ++reads == 2)
                 await WriteAsync("after!");
         };
 

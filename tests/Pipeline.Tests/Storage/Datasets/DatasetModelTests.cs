@@ -139,15 +139,15 @@ public sealed class DatasetModelTests(ITestOutputHelper output)
         private async Task WithFaultsAsync(Func<Task> step)
         {
             var (remaining, isAfter) = (random.Next(2) == 0 ? 0 : random.Next(1, 12), random.Next(2) == 0);
-            Task Fail(StoreCall _) =>
-                Interlocked.Decrement(ref remaining) == 0 ? throw new FaultyStore.KilledException() : Task.CompletedTask;
+            Task Fail(StorageRequest _) =>
+                Interlocked.Decrement(ref remaining) == 0 ? throw new StorageClient.KilledException() : Task.CompletedTask;
             (dataset.Store.Before, dataset.Store.After) = isAfter ? (Pass, Fail)
-                : ((Func<StoreCall, Task>)Fail, (Func<StoreCall, Task>)Pass);
+                : ((Func<StorageRequest, Task>)Fail, (Func<StorageRequest, Task>)Pass);
             try
             {
                 await step();
             }
-            catch (FaultyStore.KilledException)
+            catch (StorageClient.KilledException)
             {
                 seen.Add("fault");
                 await step();
@@ -157,7 +157,7 @@ public sealed class DatasetModelTests(ITestOutputHelper output)
                 (dataset.Store.Before, dataset.Store.After) = (Pass, Pass);
             }
 
-            static Task Pass(StoreCall _) => Task.CompletedTask;
+            static Task Pass(StorageRequest _) => Task.CompletedTask;
         }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class GrowingDataset : IDisposable
 
     /// <param name="isRemote">Whether tasks must fetch files, as from an account.</param>
     public GrowingDataset(bool isRemote = false) =>
-        Bed = new BatchBed(over: store => Store = isRemote ? FaultyStore.Remote(store) : new FaultyStore(store));
+        Bed = new BatchBed(over: store => Store = isRemote ? StorageClient.Remote(store) : new StorageClient(store));
 
     /// <summary>The size of files for compactions and OPTIMIZE.</summary>
     public long TargetBytes
@@ -25,7 +25,7 @@ internal sealed class GrowingDataset : IDisposable
 
     public BatchBed Bed { get; }
 
-    public FaultyStore Store { get; private set; } = null!;
+    public StorageClient Store { get; private set; } = null!;
 
     public DatasetWriter Writer => Bed.Get<DatasetWriter>();
 

@@ -48,13 +48,13 @@ public sealed class TableDeletionTests : IDisposable
         var next = DeltaPath.Commit("d", cached.Version + 1);
         _bed.Store.Before = async call =>
         {
-            if (call.Operation != StoreOperation.Delete || call.Path != DeltaPath.Commit("d", cached.Version)) return;
+            if (call.Method != "DELETE" || call.Path != DeltaPath.Commit("d", cached.Version)) return;
             // A parallel delete of the next commit gets time to overtake this one.
             for (var i = 0; i < 20 && await _bed.Store.Inner.FindAsync("datasets", next, default) is not null; i++) await Task.Delay(10);
-            throw new FaultyStore.KilledException();
+            throw new StorageClient.KilledException();
         };
 
-        await Assert.ThrowsAsync<FaultyStore.KilledException>(() => _bed.Tables.DeleteAsync("d", default));
+        await Assert.ThrowsAsync<StorageClient.KilledException>(() => _bed.Tables.DeleteAsync("d", default));
 
         Assert.Null(await other.Listing.Log.FindAsync("d", default));
     }
@@ -74,7 +74,7 @@ public sealed class TableDeletionTests : IDisposable
             using var inFlight = new SemaphoreSlim(1);
             _bed.Store.Before = async call =>
             {
-                if (call.Operation != StoreOperation.Delete) return;
+                if (call.Method != "DELETE") return;
                 var (sent, wasPaused) = (_time.GetUtcNow(), Volatile.Read(ref isPaused));
                 await inFlight.WaitAsync();
                 if ((sent, wasPaused) == (_time.GetUtcNow(), false)) return;
@@ -83,7 +83,7 @@ public sealed class TableDeletionTests : IDisposable
             };
             _bed.Store.After = async call =>
             {
-                if (call.Operation != StoreOperation.Delete) return;
+                if (call.Method != "DELETE") return;
                 if (++step == pausedAt)
                 {
                     Volatile.Write(ref isPaused, true);
@@ -122,12 +122,12 @@ public sealed class TableDeletionTests : IDisposable
         if (isForeign) await CreateForeignAsync(_bed);
         await ChangeAsync(_bed, 4);
         _bed.Store.KillAt(2);
-        await Assert.ThrowsAsync<FaultyStore.KilledException>(() => _bed.Tables.DeleteAsync("d", default));
+        await Assert.ThrowsAsync<StorageClient.KilledException>(() => _bed.Tables.DeleteAsync("d", default));
         _time.Advance(TimeSpan.FromMinutes(2));
         using var other = new DatasetBed(_time, _bed.Folder);
         _bed.Store.Before = async call =>
         {
-            if (call.Operation != StoreOperation.Write) return;
+            if (call.Method != "PUT") return;
             _bed.Store.Before = _ => Task.CompletedTask;
             await ChangeAsync(other, commits);
         };
@@ -166,7 +166,7 @@ public sealed class TableDeletionTests : IDisposable
         using var other = new DatasetBed(_time, _bed.Folder);
         _bed.Store.Before = async call =>
         {
-            if (call.Operation != StoreOperation.Write) return;
+            if (call.Method != "PUT") return;
             _bed.Store.Before = _ => Task.CompletedTask;
             await MakeAgainAsync(other);
         };
@@ -185,7 +185,7 @@ public sealed class TableDeletionTests : IDisposable
         var table = await _bed.Listing.Log.FindAsync("d", default);
         _bed.Store.Before = async call =>
         {
-            if (call.Operation != StoreOperation.Write) return;
+            if (call.Method != "PUT") return;
             _bed.Store.Before = _ => Task.CompletedTask;
             await MakeAgainAsync(other);
         };

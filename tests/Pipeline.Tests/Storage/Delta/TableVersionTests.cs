@@ -74,7 +74,7 @@ public sealed class TableVersionTests : IDisposable
         var gone = new List<string>();
         _bed.Store.Before = async call =>
         {
-            if (call is not { Operation: StoreOperation.Read } || !call.Path.EndsWith(".checkpoint.parquet", StringComparison.Ordinal)) return;
+            if (call is not { Method: "GET" } || !call.Path.EndsWith(".checkpoint.parquet", StringComparison.Ordinal)) return;
             gone.Add(call.Path);
             await _bed.Store.Inner.DeleteAsync(call.Container, call.Path, default);
         };

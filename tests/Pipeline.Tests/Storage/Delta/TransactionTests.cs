@@ -138,7 +138,8 @@ public sealed class TransactionTests : IDisposable
             if (!call.IsChange || call.Path != DeltaPath.Commit("b", 1)) return;
             Assert.Equal(1, await CountAsync(other, "a"));
             var looks = 0;
-            other.Store.BeforeLookAt = path => _ = path.EndsWith(id, StringComparison.Ordinal) && ++looks > 3 && waits.TrySetResult();
+            other.Store.BeforeLookup = call =>
+                _ = call.Path.EndsWith(id, StringComparison.Ordinal) && ++looks > 3 && waits.TrySetResult();
             writing = AppendAsync(other, "a", "other", 3);
             Assert.Same(waits.Task, await Task.WhenAny(waits.Task, writing));
         };
@@ -241,9 +242,9 @@ public sealed class TransactionTests : IDisposable
     {
         var calls = 0;
         bed.Store.Before = call => call.IsChange && Interlocked.Increment(ref calls) >= atCall
-            ? throw new FaultyStore.KilledException() : Task.CompletedTask;
+            ? throw new StorageClient.KilledException() : Task.CompletedTask;
         var error = await Record.ExceptionAsync(() => CommitAsync(bed, id));
-        Assert.True(error is null or FaultyStore.KilledException, error?.ToString());
+        Assert.True(error is null or StorageClient.KilledException, error?.ToString());
         return error is not null;
     }
 

@@ -48,7 +48,7 @@ public sealed class TableEraserTests
             {
                 await Eraser(bed).EraseAsync("d", subject, default);
             }
-            catch (FaultyStore.KilledException)
+            catch (StorageClient.KilledException)
             {
                 killed = true;
             }

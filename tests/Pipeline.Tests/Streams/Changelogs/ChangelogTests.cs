@@ -2,6 +2,7 @@ using System.Net;
 using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Runtime;
 using Xunit.Abstractions;
 
@@ -82,7 +83,7 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
             await _app.RunAsync("flush");
         }
 
-        var written = Cluster.Storage.TakeRequests().Where(request => request.IsChange).Select(request => request.Path.Split('/')[0]);
+        var written = Cluster.Storage.TakeRequests().Where(request => request.IsChange).Select(request => request.FullPath.Split('/')[0]);
         Assert.Equal([AlertStore.Container, "datasets"], written.Intersect(["datasets", AlertStore.Container]));
         var alerts = await Cluster.AnyHost().Get<AlertStore>().LatestAsync("held", 10, default);
         Assert.Equal(["firing 12", "resolved 3", "firing 6"], alerts.Select(alert => $"{alert.Status} {alert.Row.GetProperty("n")}"));
@@ -197,7 +198,7 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
 
             var requests = Cluster.Storage.TakeRequests();
             var alert =
-                requests.Single(request => request.IsChange && request.Path.StartsWith(AlertStore.Container, StringComparison.Ordinal));
+                requests.Single(request => request.IsChange && request.FullPath.StartsWith(AlertStore.Container, StringComparison.Ordinal));
             requests.RemoveAll(request => request.Span.End > alert.Span.End);
             output.WriteLine(string.Join('\n', requests));
             sequences.Add(StorageRequest.InSequence(requests));

@@ -24,7 +24,7 @@ public sealed class StreamCluster : IAsyncLifetime
     /// <summary>Runs a FLUSH whose host is killed at its first write below a path. That write still arrives.</summary>
     internal async Task KillInFlushAsync(string path)
     {
-        using var held = Cluster.Storage.Hold(sent => sent.IsChange && sent.Path.StartsWith(path, StringComparison.Ordinal));
+        using var held = Cluster.Storage.Hold(sent => sent.IsChange && sent.FullPath.StartsWith(path, StringComparison.Ordinal));
         var flushing = new ClusterSession(Cluster).TryAsync("flush");
         if (await Task.WhenAny(held.Sent, flushing) == flushing) Assert.Fail($"Nothing was written to {path}: {await flushing}");
         await Cluster.RestartAsync(await held.Sent);

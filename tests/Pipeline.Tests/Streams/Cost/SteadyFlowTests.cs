@@ -27,7 +27,7 @@ public sealed class SteadyFlowTests : IAsyncLifetime
         await Live.DefineViewAsync("v", Totals, key);
         await RunAsync(seconds: 24);
         var writes = 0;
-        Live.Bed.Store.After = call => Task.FromResult(Interlocked.Add(ref writes, call.Operation == StoreOperation.Write ? 1 : 0));
+        Live.Bed.Store.After = call => Task.FromResult(Interlocked.Add(ref writes, call.Method == "PUT" ? 1 : 0));
 
         for (var second = 0; second < Seconds; second++)
         {

@@ -96,11 +96,11 @@ public abstract class BacklogTests(bool hasLeases) : IDisposable
         for (var i = 0; i < 3_000; i++)
             _bed.Trade(i % 2, i, padding + (i % 5), 1, i * 0.01);
         var (handedOver, hasFailed) = (0, false);
-        Task Fail(StoreCall call)
+        Task Fail(StorageRequest call)
         {
             if (call is not { IsChange: true, Container: StateStore.Container })
                 return Task.CompletedTask;
-            if (call.Operation == StoreOperation.Write && call.Path.Contains("/handover/0-", StringComparison.Ordinal))
+            if (call.Method == "PUT" && call.Path.Contains("/handover/0-", StringComparison.Ordinal))
                 Interlocked.Increment(ref handedOver);
             if (handedOver == 0 || hasFailed || !call.Path.EndsWith("input-0/state.json", StringComparison.Ordinal))
                 return Task.CompletedTask;
@@ -108,7 +108,7 @@ public abstract class BacklogTests(bool hasLeases) : IDisposable
             throw new IOException("The commit fails by order of the test.");
         }
 
-        (_bed.Store.Before, _bed.Store.After) = isCommitted ? (_bed.Store.Before, Fail) : ((Func<StoreCall, Task>)Fail, _bed.Store.After);
+        (_bed.Store.Before, _bed.Store.After) = isCommitted ? (_bed.Store.Before, Fail) : ((Func<StorageRequest, Task>)Fail, _bed.Store.After);
         await using var host = _bed.Host();
         await host.PutAsync("pairs", StreamBed.Spec(Pairs, Delay));
 

@@ -31,7 +31,7 @@ public abstract class CheckpointTests(bool hasLeases) : IDisposable
         var snapshots = 0;
         _bed.Store.Before = call =>
         {
-            if (call.Operation == StoreOperation.Write && call.Path.Contains("snapshot", StringComparison.Ordinal))
+            if (call.Method == "PUT" && call.Path.Contains("snapshot", StringComparison.Ordinal))
                 Interlocked.Increment(ref snapshots);
             return Task.CompletedTask;
         };
@@ -92,7 +92,7 @@ public abstract class CheckpointTests(bool hasLeases) : IDisposable
     public async Task Snapshot_FailingInTheBackground_IsWrittenByACommit()
     {
         _bed.Store.Before = call =>
-            call.Operation == StoreOperation.Write && call.Path.Contains(StateStore.Compacted, StringComparison.Ordinal)
+            call.Method == "PUT" && call.Path.Contains(StateStore.Compacted, StringComparison.Ordinal)
             ? throw new IOException("The compaction fails by order of the test.")
             : Task.CompletedTask;
         await using (var host = await StartAsync())
@@ -110,7 +110,7 @@ public abstract class CheckpointTests(bool hasLeases) : IDisposable
     {
         var writing = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _bed.Store.Before = call => call.Operation == StoreOperation.Write && call.Path.Contains("snapshot", StringComparison.Ordinal)
+        _bed.Store.Before = call => call.Method == "PUT" && call.Path.Contains("snapshot", StringComparison.Ordinal)
             && writing.TrySetResult(call.Path)
             ? release.Task
             : Task.CompletedTask;

@@ -80,7 +80,7 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
         // answer lost.
         var random = Seeded();
         var faults = new HashSet<string>();
-        Task Fail(StoreCall call) => call.IsChange && (faults.Add($"{call.Operation} {call.Container} {call.Path[^5..]}") || random.Next(3) == 0)
+        Task Fail(StorageRequest call) => call.IsChange && (faults.Add($"{call.Method} {call.Container} {call.Path[^5..]}") || random.Next(3) == 0)
             ? throw new IOException($"{call} fails by order of the test.")
             : Task.CompletedTask;
         if (afterItIsDone)
@@ -233,7 +233,7 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
         await using var table = new Changing.TableBed(2);
         var fields = Changing.TableBed.Debezium + (hasKey ? """, "primaryKey": ["id"] """ : "");
         await table.PutAsync(fields, query, """{ "hub": "events" }, { "record": "all" }""");
-        Task Fail(StoreCall call) => call.IsChange && random.Next(5) == 0 ? throw new IOException($"{call} fails.") : Task.CompletedTask;
+        Task Fail(StorageRequest call) => call.IsChange && random.Next(5) == 0 ? throw new IOException($"{call} fails.") : Task.CompletedTask;
         if (afterItIsDone)
             table.Bed.Store.After = Fail;
         else

@@ -302,8 +302,8 @@ public sealed class PartitionOwnershipTests
     [Fact]
     public async Task StorageRequests_PerCommitAndWhenIdle_DoNotGrowWithLeases()
     {
-        FaultyStore store = null!;
-        await using var cluster = new StreamCluster(over: inner => store = FaultyStore.Remote(inner));
+        StorageClient store = null!;
+        await using var cluster = new StreamCluster(over: inner => store = StorageClient.Remote(inner));
         var hub = cluster.Add();
         await cluster.Api.PutAsync("ids", StreamBed.Spec(Ids));
         await TradeAsync(cluster, hub, 0);

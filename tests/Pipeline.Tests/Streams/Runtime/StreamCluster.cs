@@ -14,7 +14,7 @@ namespace Pipeline.Tests.Streams.Runtime;
 /// </summary>
 internal sealed class StreamCluster : IAsyncDisposable
 {
-    private readonly Dictionary<StreamHost, FaultyStore> _hosts = [];
+    private readonly Dictionary<StreamHost, StorageClient> _hosts = [];
     private readonly Dictionary<(string Hub, int Partition), int> _checkpoints = [];
     private readonly LogLines _log = new();
     private readonly IObjectStore _store;
@@ -32,9 +32,9 @@ internal sealed class StreamCluster : IAsyncDisposable
         Bed.Store.After = call => Count(call, -1);
         (Timer, Api) = (Add(), Add());
 
-        Task Count(StoreCall call, int change)
+        Task Count(StorageRequest call, int change)
         {
-            if (call.Operation == StoreOperation.Write && call.Path.EndsWith("/state.json", StringComparison.Ordinal))
+            if (call.Method == "PUT" && call.Path.EndsWith("/state.json", StringComparison.Ordinal))
                 Interlocked.Add(ref _rejectedCommits, change);
             return Task.CompletedTask;
         }
@@ -53,7 +53,7 @@ internal sealed class StreamCluster : IAsyncDisposable
 
     public StreamHost Add()
     {
-        var store = new FaultyStore(_store);
+        var store = new StorageClient(_store);
         var host = new StreamHost(
             store, Bed.Hubs, Bed.Sink, Bed.Models, Bed.Time, gathers: true, configure: all => _configure(all, Bed.Hubs)
             .AddSingleton(Topology.Distributed)
@@ -66,7 +66,7 @@ internal sealed class StreamCluster : IAsyncDisposable
     }
 
     /// <summary>An instance's own connection to the store.</summary>
-    public FaultyStore StoreOf(StreamHost host) => _hosts[host];
+    public StorageClient StoreOf(StreamHost host) => _hosts[host];
 
     public async Task StopAsync(StreamHost host)
     {

@@ -123,7 +123,7 @@ public sealed class DatasetSinkTests : IDisposable
             {
                 await PublishAsync(Sink(), output);
             }
-            catch (FaultyStore.KilledException)
+            catch (StorageClient.KilledException)
             {
                 killed = true;
                 await PublishAsync(Sink(), output);

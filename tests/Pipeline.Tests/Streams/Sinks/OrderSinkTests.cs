@@ -98,7 +98,7 @@ public sealed class OrderSinkTests : IDisposable
                 {
                     await PublishAsync(sink, commit + 1, part);
                 }
-                catch (FaultyStore.KilledException)
+                catch (StorageClient.KilledException)
                 {
                     killed = true;
                     sink = Sink();

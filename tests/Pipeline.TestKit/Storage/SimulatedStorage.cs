@@ -1,42 +1,7 @@
 using System.Collections.Concurrent;
 using Pipeline.Storage;
-using Pipeline.Tests.Storage;
 
-namespace Pipeline.Tests.InProcess;
-
-/// <summary>A request that a host sends to the storage account. Its path starts with the container.</summary>
-internal sealed record StorageRequest(int Host, string Method, string Path)
-{
-    /// <summary>The content that it has sent or received.</summary>
-    public long Bytes { get; init; }
-
-    /// <summary>The job whose task has sent it; null for others.</summary>
-    public string? Job { get; } = DataFlow.Current?.JobId;
-
-    /// <summary>The objects that it has listed.</summary>
-    public IReadOnlyList<ObjectInfo> Listed { get; init; } = [];
-
-    /// <summary>Its start and its end, as positions in the order of all such events.</summary>
-    public (long Start, long End) Span { get; init; }
-
-    public bool IsChange => Method is "PUT" or "COPY" or "DELETE";
-
-    public bool IsOfDatasets => Path.StartsWith($"{DatasetFolders.Container}/", StringComparison.Ordinal);
-
-    /// <summary>The greatest number of some requests that ran one after another.</summary>
-    public static int InSequence(IEnumerable<StorageRequest> requests)
-    {
-        var (count, end) = (0, 0L);
-        foreach (var span in requests.Select(request => request.Span).OrderBy(span => span.End))
-        {
-            if (span.Start > end) (count, end) = (count + 1, span.End);
-        }
-
-        return count;
-    }
-
-    public override string ToString() => $"host {Host}: {Method} {Path}";
-}
+namespace Pipeline.Tests.Storage;
 
 /// <summary>The shares of requests that meet a fault.</summary>
 /// <param name="Delayed">Those that later ones may overtake.</param>
@@ -61,8 +26,10 @@ internal sealed class HeldRequest(Func<StorageRequest, bool> matches, int skippe
     public void Dispose() => Release();
 }
 
-/// <summary>The storage account of a <see cref="TestCluster"/>. By a seed, it delays, fails and repeats requests.</summary>
-internal sealed class SimulatedStorage(TimeProvider clock, int seed)
+/// <summary>A storage account for tests, which each <see cref="StorageClient"/> sends its requests to.</summary>
+/// <param name="objects">Holds its objects: a <see cref="MemoryStore"/>, or a real store.</param>
+/// <param name="seed">Decides which requests it delays, fails and repeats.</param>
+internal sealed class SimulatedStorage(IObjectStore objects, int seed)
 {
     private const int MaxDelayMilliseconds = 60;
 
@@ -72,8 +39,16 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
     private int _inFlight;
     private long _events;
 
+    /// <summary>One in memory.</summary>
+    public SimulatedStorage(TimeProvider clock, int seed) : this(new MemoryStore(clock), seed)
+    {
+    }
+
     /// <summary>The objects, for a test's own requests.</summary>
-    public MemoryStore Objects { get; } = new(clock);
+    public IObjectStore Objects => objects;
+
+    /// <summary>Whether it records its requests for <see cref="TakeRequests"/>.</summary>
+    public bool IsRecorded { get; init; } = true;
 
     /// <summary>Whether it sorts a slash before all other characters, and keeps empty folders, as Data Lake Storage does.</summary>
     public bool IsDataLake { get; init; }
@@ -87,6 +62,9 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
     public TimeSpan Latency { get; set; }
 
     public bool IsIdle => Volatile.Read(ref _inFlight) == 0;
+
+    /// <summary>The paths in a container of an account in memory.</summary>
+    public IReadOnlyList<string> Paths(string container) => ((MemoryStore)objects).Paths(container);
 
     /// <summary>Holds one request, after so many that match have passed.</summary>
     public HeldRequest Hold(Func<StorageRequest, bool> matches, int skipped = 0)
@@ -121,7 +99,7 @@ internal sealed class SimulatedStorage(TimeProvider clock, int seed)
         }
         finally
         {
-            _served.Enqueue(request with { Span = (start, Interlocked.Increment(ref _events)) });
+            if (IsRecorded) _served.Enqueue(request with { Span = (start, Interlocked.Increment(ref _events)) });
             Interlocked.Decrement(ref _inFlight);
         }
     }
