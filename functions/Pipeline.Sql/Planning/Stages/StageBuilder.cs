@@ -7,7 +7,7 @@ namespace Pipeline.Sql;
 /// <param name="Shuffled">How it is hash-partitioned; null if it is not.</param>
 internal sealed record StageOutput(string Name, IReadOnlyList<ColumnSchema> Columns, bool IsBlock, ShuffledTable? Shuffled);
 
-/// <summary>Cuts a plan at its exchanges into a graph of stages. Stages with the same SQL become one.</summary>
+/// <summary>Cuts a plan at its exchanges into a graph of stages. Stages with the same SQL over the same files become one.</summary>
 internal sealed class StageBuilder(Distributor distributor)
 {
     // The list of stages must fit into a message of the job's orchestration.
@@ -106,7 +106,7 @@ internal sealed class StageBuilder(Distributor distributor)
             { Ranges: > 0 } => keys,
             _ => $"hash({keys})",
         };
-        var identity = $"{exchange.Tasks > 0} {hash} {string.Join(' ', stage.RuntimeFilters)} {sql}";
+        var identity = $"{exchange.Tasks > 0} {hash} {string.Join(' ', stage.RuntimeFilters)} {stage.PruningFromAbove()} {sql}";
         // Two subqueries with the same SQL draw random values of their own.
         if (stage.IsRandom) identity += $" {SqlText.Number(_bySql.Count)}";
         if (!isResult && _bySql.TryGetValue(identity, out var same)) return same;

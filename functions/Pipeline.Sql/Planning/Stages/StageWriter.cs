@@ -48,6 +48,10 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
         MaxRows = (_source.Demand as FirstRows)?.Count,
     };
 
+    /// <summary>Which files its tasks skip because of the operators above it, which its SQL does not show; empty for none.</summary>
+    public string PruningFromAbove() => _source is null or { Guards: [], Demand: null } || Source() is not { } read ? ""
+        : $"{read.Filter?.Partitions} {read.Filter?.Statistics} {read.MaxRows}";
+
     /// <summary>The hash-partitioned outputs that it reads.</summary>
     /// <remarks>Each slice of a partition gets all rows of the other inputs, and would draw other random values for them.</remarks>
     public IReadOnlyList<ShuffledTable> Shuffled() => [.. _shuffled.GroupBy(read => read.Table.Names[0]).Select(reads =>

@@ -40,6 +40,20 @@ public sealed class ShuffleSavingsTests : IDisposable
         Assert.InRange(_bed.Reports.Sum(ran => ran.Report.Rows), 1, Files * RowsPerFile / 8);
     }
 
+    // Both sides shuffle the same columns of t, and one of them needs few of its files, or none.
+    [Theory]
+    [InlineData("where false")]
+    [InlineData("limit 0")]
+    [InlineData("order by a.id desc limit 1")]
+    public async Task Shuffle_OfAScanThatSkipsFiles_IsNotSharedWithOneThatNeedsThem(string restriction)
+    {
+        const string Join = "select a.id from t a left join t b on a.id = b.k";
+
+        await AssertSameAsync(
+            $"select count(*), sum(id) from (({Join} {restriction}) union all ({Join}))",
+            new { shufflePartitions = 3, taskSize = "512KB" });
+    }
+
     [Theory]
     [InlineData("k", true)]
     [InlineData("late", true)]

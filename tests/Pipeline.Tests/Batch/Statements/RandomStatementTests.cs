@@ -80,6 +80,20 @@ public sealed class RandomStatementTests(ITestOutputHelper output)
         });
     }
 
+    [Fact]
+    public async Task Merge_ThatDoesNothingOnOneSide_StillReadsTheWholeSourceForAnother()
+    {
+        using var bed = new BatchBed();
+        Create(bed, "t", "select n::int as id, 0 as v from range(120) r(n)");
+        Create(bed, "u", "select 3 * n::int as id from range(60) r(n)");
+
+        await bed.SqlAsync(
+            "merge into t using u on t.id = u.id when not matched then do nothing when not matched by source then delete",
+            new { tables = new { t = "t", u = "u" }, options = new { taskSize = "1KB", shufflePartitions = 3 } });
+
+        Assert.Equal("40", await bed.SqlAsync("select count(*) from t"));
+    }
+
     private static void Create(BatchBed bed, string table, string rows)
     {
         bed.Duck.Run($"create table {table} as {rows}");
