@@ -127,6 +127,7 @@ internal sealed class StreamRun(StreamQuery query, StreamRunOptions options, Ran
         private readonly List<Func<StreamTask, Task>> _sinceCommit = [];
         private StreamPosition _position = StreamPosition.Start;
         private long _closed = long.MinValue;
+        private long _horizon = long.MinValue;
         private StreamTask? _task;
 
         public Dictionary<(long, long), (long Revision, IReadOnlyList<string> Rows)> Given { get; } = [];
@@ -159,11 +160,12 @@ internal sealed class StreamRun(StreamQuery query, StreamRunOptions options, Ran
             }
 
             (_position, _closed) = (_task.Position, watermark);
+            _horizon = watermark == long.MinValue ? watermark : watermark - allowed;
             _sinceCommit.Clear();
             if (run.HasCrashes && run.Dice(4)) await CrashAsync();
             await PublishAsync();
             if (run.HasCrashes && run.Dice(4)) await CrashAsync();
-            _task.Confirm(watermark == long.MinValue ? watermark : watermark - allowed);
+            _task.Confirm(_horizon);
         }
 
         public void Dispose() => _task?.Dispose();
@@ -181,6 +183,8 @@ internal sealed class StreamRun(StreamQuery query, StreamRunOptions options, Ran
             _task = await run.OpenTaskAsync();
             await _task.RestoreAsync(_files, _position, CancellationToken.None);
             await PublishAsync();
+            // A session that a later event extends is retracted only if the task knows that it was emitted.
+            _task.Confirm(_horizon);
             foreach (var work in _sinceCommit) await work(_task);
         }
 
