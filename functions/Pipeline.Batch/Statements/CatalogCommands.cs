@@ -86,7 +86,8 @@ internal sealed class CatalogCommands(
     public async Task DropDependentsAsync(PlannedStatement planned, CancellationToken ct)
     {
         await StopStreamsAsync(planned, ct);
-        foreach (var dependent in planned.Cascaded ?? []) await DropAsync(dependent, planned.Command?.Statement.Purges == true, null, ct);
+        foreach (var dependent in planned.Cascaded ?? [])
+            await new RelationDrop(datasets, tables, dependent) { Purges = planned.Command?.Statement.Purges == true }.TryRunAsync(ct);
     }
 
     /// <summary>Runs a command.</summary>
@@ -101,7 +102,7 @@ internal sealed class CatalogCommands(
             case { Statement.Drops: true, View: { } planned } when await IsReplacedAsync(statement.Target, planned, ct):
                 return nothing;
             case { Statement.Drops: true }:
-                await DropAsync(new DroppedRelation(statement.Target, command.TableId), statement.Purges, CommitTracker.MarkCommitted, ct);
+                await DropAsync(command, id, ct);
                 return nothing;
             case { Statement.Renames: true } when TransactionScope.IsStaging:
                 await tables.Transactions.Relations.RenameAsync(statement.Target, statement.NewName!, ct);
@@ -135,10 +136,20 @@ internal sealed class CatalogCommands(
     private async Task<bool> IsReplacedAsync(string name, ViewDefinition planned, CancellationToken ct) => !TransactionScope.IsStaging
         && await datasets.Relations.FindOrUnreadableAsync(name, ct) is StoredDefinition stored && stored.View.Query != planned.Query;
 
-    private async Task DropAsync(DroppedRelation relation, bool purges, Action? onHidden, CancellationToken ct)
+    private async Task DropAsync(CatalogCommand command, string id, CancellationToken ct)
     {
-        if (purges) await tables.RecycleBin.PurgeAsync(relation.Name, ct);
-        await (purges ? relation.DeleteAsync(tables, ct, onHidden) : relation.DropAsync(datasets, tables, ct, onHidden));
+        var (statement, name) = (command.Statement, command.Statement.Target);
+        var drop = new RelationDrop(datasets, tables, new DroppedRelation(name, command.TableId))
+        {
+            Statement = id,
+            Purges = statement.Purges,
+        };
+        if (await drop.TryRunAsync(ct) || (statement.IsConditional && await datasets.Log.FindAsync(name, ct) is null)) return;
+        throw new StorageException($"Write conflict: another statement has just renamed, replaced or dropped '{name}'. "
+            + "Check what has that name now, and try again.")
+        {
+            Code = ErrorCodes.WriteConflict,
+        };
     }
 
     private async Task CheckRenameAsync(DeltaSnapshot table, string name, CancellationToken ct)

@@ -3,51 +3,6 @@ using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>A table or a view that a statement drops.</summary>
-/// <param name="Name">Its dataset.</param>
-/// <param name="TableId">The id that it had when the statement was planned; null without a log.</param>
-internal sealed record DroppedRelation(string Name, string? TableId)
-{
-    private const int MaxCopies = 4;
-
-    public static DroppedRelation Of(Relation relation) => new(relation.Name, relation.Table?.Metadata.Id);
-
-    /// <summary>Deletes it. A late attempt must not delete what has been created under that name since.</summary>
-    public Task DeleteAsync(TableCommitter tables, CancellationToken ct, Action? onHidden = null) =>
-        tables.DeleteAsync(Name, IsMeant, ct, onHidden);
-
-    /// <summary>The same, but it is retained for UNDROP. In a transaction, the COMMIT does that.</summary>
-    public async Task DropAsync(DatasetCatalog datasets, TableCommitter tables, CancellationToken ct, Action? onHidden = null)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            var isRetained = !TransactionScope.IsStaging && Of(await datasets.Relations.FindOrUnreadableAsync(Name, ct)) == this;
-            var (retained, warnings) = isRetained ? await tables.RecycleBin.RetainAsync(Name, ct) : (null, []);
-            var wasWritten = false;
-            await tables.DeleteAsync(Name, table =>
-            {
-                wasWritten = table?.Metadata.Id == TableId && table?.Version > retained;
-                return IsMeant(table) && !wasWritten;
-            }, ct, onHidden);
-            if (!wasWritten)
-            {
-                ReadWarnings.Add(warnings);
-                return;
-            }
-
-            // UNDROP would bring the table back without those writes.
-            await tables.RecycleBin.DiscardAsync(Name, TableId!, retained!.Value, ct);
-            if (attempt < MaxCopies) continue;
-            throw new StorageException($"Write conflict: '{Name}' is being written, so it was not dropped. Stop its writers, or add PURGE.")
-            {
-                Code = ErrorCodes.WriteConflict,
-            };
-        }
-    }
-
-    private bool IsMeant(DeltaSnapshot? table) => table?.IsDeleted == true || table?.Metadata.Id == TableId;
-}
-
 /// <summary>Decides what happens to the views that read what a statement drops or renames. Views find their sources by name.</summary>
 internal static class DependentViews
 {

@@ -54,7 +54,8 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
     {
         var statement = command.Statement;
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelDrops, CancellationToken = ct };
-        await Parallel.ForEachAsync(command.Members, options, async (member, token) => await member.DropAsync(datasets, tables, token));
+        await Parallel.ForEachAsync(command.Members, options,
+            async (member, token) => await new RelationDrop(datasets, tables, member).TryRunAsync(token));
         await (statement.Operation switch
         {
             SchemaStatement.Create => datasets.Schemas.CreateAsync(statement.Schema, command.Owner, ct),

@@ -85,7 +85,7 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
             if (await datasets.Log.FindAsync(newName, ct) is not null
                 || !await ViewFiles.TryWriteAsync(datasets.Store, newName, view, replaces: false, ct))
                 throw TableRename.Taken(newName);
-            await new DroppedRelation(name, null).DeleteAsync(tables, ct, CommitTracker.MarkCommitted);
+            await tables.DeleteAsync(name, table => table is null or { IsDeleted: true }, ct, CommitTracker.MarkCommitted);
             return;
         }
 

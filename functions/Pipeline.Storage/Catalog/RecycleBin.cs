@@ -49,9 +49,10 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     /// <param name="name">Its name.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <param name="isReplaced">Whether another table takes over its log, which keeps the versions of those before it.</param>
+    /// <param name="statement">The DROP, which gets a copy of its own, so that it can discard that; null for a COMMIT.</param>
     /// <returns>The version of a table that was copied, and what the user must be told.</returns>
     public async Task<(long? Version, IReadOnlyList<string> Warnings)> RetainAsync(
-        string name, CancellationToken ct, bool isReplaced = false)
+        string name, CancellationToken ct, bool isReplaced = false, string? statement = null)
     {
         if (SchemaNames.IsTemporary(name) || Retention <= TimeSpan.Zero) return (null, []);
         var relation = await datasets.Relations.FindOrUnreadableAsync(name, ct);
@@ -66,7 +67,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         if (relation.Table is not { } table) return (null, [$"UNDROP cannot bring back '{name}', because it has no readable log."]);
         string[] warnings = await FindLossAsync(table, ct) is { } loss ? [loss] : [];
         if (!TableCopy.IsPossible(table)) return (null, warnings);
-        var copy = await AddEntryAsync(name, VersionOf(table.Metadata.Id, table.Version), TableRules.CreatorOf(table), false, ct);
+        var version = VersionOf(table.Metadata.Id, table.Version, statement);
+        var copy = await AddEntryAsync(name, version, TableRules.CreatorOf(table), false, ct);
         try
         {
             var (own, first) = isReplaced ? await TableReplacement.OwnVersionsAsync(datasets.Log, table, ct) : (table, 0);
@@ -82,8 +84,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     }
 
     /// <summary>Deletes the copy of a version that was not dropped after all.</summary>
-    public Task DiscardAsync(string name, string tableId, long version, CancellationToken ct) =>
-        DeleteAsync(NameOf(name, VersionOf(tableId, version)), ct);
+    public Task DiscardAsync(string name, string tableId, long version, string? statement, CancellationToken ct) =>
+        DeleteAsync(NameOf(name, VersionOf(tableId, version, statement)), ct);
 
     /// <summary>The table or the view that was last dropped under a name, in any case; null if none is retained.</summary>
     public async Task<DroppedEntry?> FindAsync(string name, bool isView, CancellationToken ct)
@@ -138,7 +140,7 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     private static string NameOf(string name, string version) =>
         $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}/{version}")), 0, 6)}.{name}";
 
-    private static string VersionOf(string tableId, long version) => $"{tableId}/{version}";
+    private static string VersionOf(string tableId, long version, string? statement) => $"{tableId}/{version}{statement}";
 
     private static bool HasRoomFor(string name) => ObjectName.IsSegment(NameOf(name, ""));
 

@@ -57,7 +57,8 @@ internal sealed partial class DeltaLog
         return await ReadActionsAsync(table.Dataset, table.Layout.CommitOf(table.Dataset, version), ct);
     }
 
-    private async Task<List<DeltaAction>?> ReadActionsAsync(string dataset, string path, CancellationToken ct)
+    /// <summary>The actions of an entry; null if there is none at that path.</summary>
+    public async Task<List<DeltaAction>?> ReadActionsAsync(string dataset, string path, CancellationToken ct)
     {
         var actions = new List<DeltaAction>();
         if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;

@@ -178,7 +178,8 @@ public sealed class TableCommitter(
     internal Task<bool> DeleteAsync(string dataset, CancellationToken ct) => DeleteAsync(dataset, _ => true, ct);
 
     /// <summary>The same, if its latest version passes a test. The version of a folder without a log is null.</summary>
-    internal async Task<bool> DeleteAsync(string dataset, Func<DeltaSnapshot?, bool> isMeant, CancellationToken ct, Action? onHidden = null)
+    internal async Task<bool> DeleteAsync(
+        string dataset, Func<DeltaSnapshot?, bool> isMeant, CancellationToken ct, Action? onHidden = null, string? statement = null)
     {
         ObjectName.CheckSegment(dataset);
         for (var attempt = 1; attempt <= Attempts; attempt++)
@@ -212,7 +213,7 @@ public sealed class TableCommitter(
             if (table?.IsDeleted == true) await _deletion.EnsureIsOverAsync(table, ct);
             if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
             // Somebody may just have written to it.
-            if (await _deletion.MarkAsync(dataset, table, DeletionScope.Folder, ct) is not { } mine) continue;
+            if (await _deletion.MarkAsync(dataset, table, DeletionScope.Folder, ct, statement) is not { } mine) continue;
             onHidden?.Invoke();
             await _deletion.RemoveAsync(mine, ct);
             return true;

@@ -15,6 +15,9 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     // The table property of a mark after which the log itself is removed.
     private const string RemovesLog = "pipeline.removesLog";
 
+    // The table property of the marks of a DROP, by which a repeated attempt tells its own deletion from another statement's.
+    private const string DroppedBy = "pipeline.droppedBy";
+
     private const int ParallelDeletes = 16;
     private const int DeletesAtOnce = 160;
 
@@ -40,8 +43,16 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     }
 
     /// <summary>The actions of the mark that follows a version.</summary>
-    public static IReadOnlyList<DeltaAction> ActionsAfter(DeltaSnapshot? before, DeletionScope scope) =>
-        before is not null && RemovesLogOf(before) ? Actions(scope, (RemovesLog, "true")) : Actions(scope);
+    public static IReadOnlyList<DeltaAction> ActionsAfter(DeltaSnapshot? before, DeletionScope scope, string? statement = null)
+    {
+        var properties = new List<(string, string)>();
+        if (before is not null && RemovesLogOf(before)) properties.Add((RemovesLog, "true"));
+        if ((statement ?? StatementOf(before?.Metadata)) is { } id) properties.Add((DroppedBy, id));
+        return Actions(scope, [.. properties]);
+    }
+
+    /// <summary>The DROP that a mark belongs to; null if it has another cause, or is no mark.</summary>
+    public static string? StatementOf(DeltaMetadata? mark) => mark?.Configuration.GetValueOrDefault(DroppedBy);
 
     /// <summary>A staged mark as it is published.</summary>
     public static DeltaMetadata WithScope(DeltaMetadata mark, DeletionScope scope) => mark with
@@ -107,8 +118,20 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
 
     /// <summary>Says that a dataset is being deleted: from now on nobody sees it.</summary>
     /// <returns>The mark; null where another writer was quicker.</returns>
-    public Task<DeltaSnapshot?> MarkAsync(string dataset, DeltaSnapshot? before, DeletionScope scope, CancellationToken ct) =>
-        _log.TryCommitAsync(dataset, before, "DELETE", ActionsAfter(before, scope), ct);
+    public Task<DeltaSnapshot?> MarkAsync(
+        string dataset, DeltaSnapshot? before, DeletionScope scope, CancellationToken ct, string? statement = null) =>
+        _log.TryCommitAsync(dataset, before, "DELETE", ActionsAfter(before, scope, statement), ct);
+
+    /// <summary>Whether a DROP has deleted the table that a name has had. If the log has gone too, that is assumed.</summary>
+    public async Task<bool> WasDroppedByAsync(string dataset, string statement, CancellationToken ct)
+    {
+        var head = await _log.FindHeadAsync(dataset, ct);
+        if (StatementOf(head?.Metadata) == statement) return true;
+        var start = await DeltaLogListing.StartAsync(store, dataset, ct);
+        if (start == 0) return head is null;
+        var lastMark = await _log.ReadActionsAsync(dataset, DeltaPath.Commit(dataset, start - 1), ct);
+        return lastMark?.Exists(action => StatementOf(action.MetaData) == statement) == true;
+    }
 
     /// <summary>Removes what a dataset has. What others have just written for the dataset that comes next stays.</summary>
     /// <param name="marked">The mark, made by the caller.</param>

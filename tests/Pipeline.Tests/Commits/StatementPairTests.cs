@@ -21,7 +21,8 @@ public sealed class StatementPairTests
             {
                 { "rename", "rename" }, { "rename", "create" }, { "rename", "recreate" }, { "undrop", "rotate" }, { "undrop", "replace" },
                 { "recreate", "recreate" }, { "swap", "insert" }, { "transfer", "rename" }, { "create", "copy" }, { "optimize", "rotate" },
-                { "dbt", "rotate" }, { "rename", "blob" }, { "upload", "recreate" },
+                { "dbt", "rotate" }, { "rename", "blob" }, { "upload", "recreate" }, { "undrop", "rename" }, { "undrop", "undrop" },
+                { "rebuild", "rotate" },
             };
         }
 
@@ -38,6 +39,8 @@ public sealed class StatementPairTests
     [InlineData("insert", "rename", "PUT datasets/a.*/_delta_log/")]
     [InlineData("insert", "recreate", "PUT datasets/a.*/_delta_log/")]
     [InlineData("undrop", "insert", "PUT datasets/a.*/_delta_log/")]
+    [InlineData("undrop", "rename", "PUT datasets/a.*/_delta_log/")]
+    [InlineData("purge", "swap", "PUT datasets/a.*/_delta_log/")]
     [InlineData("write and read", "insert", "PUT datasets/b.*/_staged/")]
     [InlineData("select", "transfer", "datasets/b.*/_delta_log/(0+1.json)?$")]
     [InlineData("rename", "blob", "PUT datasets/a.*/_delta_log/0+4")]

@@ -64,12 +64,11 @@ internal sealed class Steps(string lake)
         now[name] is ModelTable table && now.Create(newName, table) is { } moved
             ? moved.Without(name) with { Dropped = moved.Dropped.SetItem(name, table) } : null);
 
-    // A DROP also succeeds if another statement has just taken its table away.
     public static Step Drop(string name, string clause = "") => new($"drop table {name} {clause}", seen =>
     {
         if (seen[name] is not ModelTable meant) return null;
         return now => now[name] is ModelTable table && table.Identity == meant.Identity
-            ? now.Without(name) with { Dropped = now.Dropped.SetItem(name, table) } : now;
+            ? now.Without(name) with { Dropped = now.Dropped.SetItem(name, table) } : null;
     });
 
     public static Step Undrop(string name) =>
