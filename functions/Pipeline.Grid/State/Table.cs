@@ -9,6 +9,9 @@ internal sealed class Table<TKey, TRow>(Action<TRow?, TRow?>? changed = null)
     where TRow : class
 {
     private readonly Dictionary<TKey, TRow> _rows = [];
+
+    // Every merge of a journal resets its tables, and would allocate a set of all their keys.
+    private readonly HashSet<TKey> _retained = [];
     private Dictionary<TKey, TRow?>? _before;
 
     public int Count => _rows.Count;
@@ -31,8 +34,10 @@ internal sealed class Table<TKey, TRow>(Action<TRow?, TRow?>? changed = null)
         foreach (var row in rows.Where(row => !ReferenceEquals(row, Find(keyOf(row)))))
             Set(keyOf(row), row);
         if (Count == rows.Count) return;
-        foreach (var key in _rows.Keys.Except(rows.Select(keyOf)).ToList())
+        _retained.UnionWith(rows.Select(keyOf));
+        foreach (var key in _rows.Keys.Where(key => !_retained.Contains(key)).ToList())
             Set(key, null);
+        _retained.Clear();
     }
 
     public void Begin() => _before = [];
