@@ -110,6 +110,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         static string Unpacked(string name) => Packed.Is(name, out var inner) ? inner : name;
     }
 
+    private static bool IsNetCdf(ObjectInfo file) => FileFormat.Of(file.Path) == FileFormat.NetCdf;
+
     private static string NameOf(ObjectInfo file) => NameOf(file.Path);
 
     private static string NameOf(ConnectedName name) => $"{name.Connection.ToLowerInvariant()}:{name.Table}";
@@ -149,8 +151,9 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         foreach (var (delivery, record) in files.OrderBy(file => file.Key.Name.Length))
         {
             var key = _options.Duplicates == LoadPolicy.Allow ? null : record.ContentKey();
-            if (key is null || originals.TryAdd(key, record) || originals[key].Name == record.Name) Store(record);
-            else bad[delivery.File] = $"It has the same content as '{originals[key].ShownName()}'.";
+            var original = key is null || originals.TryAdd(key, record) ? record : originals[key];
+            if (original.Name == record.Name || original.HasWriterOf(record)) Store(record);
+            else bad[delivery.File] = $"It has the same content as '{original.ShownName()}'.";
         }
     }
 
@@ -166,7 +169,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     // Null for a damaged file, which its load reports.
     private async Task<string?> HashAsync(ObjectInfo file, CancellationToken ct)
     {
-        if (_hashes.TryGetValue(file, out var known) || FileFormat.Of(file.Path) == FileFormat.NetCdf) return _hashes[file] = known;
+        if (_hashes.TryGetValue(file, out var known)) return known;
+        if (IsNetCdf(file)) return _hashes[file] = await ContentHash.OfNetCdfAsync(datasets.Store, file, ct);
         try
         {
             if (DatasetFolders.IsDataFile(file.Path))
@@ -186,7 +190,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     {
         var rows = await schema.DescribeAsync([file], ct);
         var planned = rows.Files[0];
-        var (delivery, footer) = RowFileVersion.Is(planned.Object.ETag)
+        var (delivery, footer) = RowFileVersion.Is(planned.Object.ETag) && !IsNetCdf(file)
             ? await ConvertAsync(file, RowFileVersion.Parse(planned.Object.ETag), ct)
             : (new Delivery(file, await HashAsync(file, ct), []), planned.Footer!);
         var ofFolders = rows.Columns.IntersectBy(rows.PartitionColumns, column => column.Name);

@@ -15,7 +15,7 @@ internal sealed record FileLoad(IReadOnlyList<ReadPosition> Positions, IReadOnly
     /// <summary>Whether the table gains the columns that only files have.</summary>
     public bool AddsColumns { get; init; }
 
-    /// <summary>Null if the table keeps no records of such files.</summary>
+    /// <summary>What it records of its files.</summary>
     public RecordChanges? Records { get; init; }
 }
 
@@ -83,7 +83,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         {
             Defaults = await schema.DefaultsAsync(ct) is { Count: > 0 } defaults ? defaults : null,
             AddsColumns = addsColumns,
-            Records = mayStoreNames ? records with { AwaitsTasks = !readsFirst && loaded.Count > 0 } : null,
+            Records = records with { AwaitsTasks = !readsFirst && loaded.Count > 0 },
         };
         return new OpenTable(datasets, rows, name) { Load = planned };
     }

@@ -11,7 +11,8 @@ internal static class TaskRecords
         IObjectStore store, FooterReader footers, BatchPlan plan, JobRun run, TaskInput input, CancellationToken ct)
     {
         if (plan.Records is not { AwaitsTasks: true }) return;
-        var files = input.Slices.Where(file => ConnectedName.Is(file.Slice.Path)).DistinctBy(file => file.Slice.Path).ToList();
+        var files = input.Slices.Where(file => ConnectedName.Is(file.Slice.Path))
+            .OrderByDescending(file => HasStart(file.Slice)).DistinctBy(file => file.Slice.Path).ToList();
         if (files.Count == 0) return;
         var filled = plan.Tables.SelectMany(table => table.PartitionColumns.Concat(table.Defaults?.Keys ?? []));
         var needed = plan.Written().Select(column => column.Name).Except(filled, StringComparer.OrdinalIgnoreCase).ToList();
@@ -22,7 +23,7 @@ internal static class TaskRecords
             var record = await IdentifyAsync(store, footers, file.Slice, file.Local, ct);
             return LoadRules.DescribeByDefault(record, file.Local.Converted?.Warnings ?? [], missing);
         }, ct);
-        var name = ContentHash.Of(string.Join('\n', records.Select(record => record.Name)));
+        var name = ContentHash.Of(string.Join('\n', records.Select(record => $"{record.Name} {record.Hash}")));
         using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(records, StoredJson.Options));
         await store.WriteAsync(JobFiles.Container, $"{FolderOf(run)}{name}.json", json, WriteCondition.None, ct);
     }
@@ -35,7 +36,22 @@ internal static class TaskRecords
             var records = await store.ReadJsonAsync<FileRecord[]>(JobFiles.Container, blob.Path, StoredJson.Options, ct);
             return records.Select(record => record with { At = blob.LastModified });
         }, ct);
-        return byTask.SelectMany(records => records).DistinctBy(record => record.Name);
+        return byTask.SelectMany(records => records).OrderBy(record => record.Hash is null).DistinctBy(record => record.Name);
+    }
+
+    /// <summary>The records for a pseudonymised table. Its files are not read before the load, so duplicates show only now.</summary>
+    /// <exception cref="IncompatibleColumnsException">One is a duplicate, and the table rejects those.</exception>
+    public static async Task<List<FileRecord>> ConcealAsync(
+        DatasetPseudonyms pseudonyms, DeltaSnapshot table, List<FileRecord> records, CancellationToken ct)
+    {
+        var concealed = await pseudonyms.ConcealAsync(records, ct);
+        if (LoadOptions.Of(table).Duplicates != LoadPolicy.Reject) return concealed;
+        var duplicates = FileRecords.After(table, [], concealed).Where(file => file.Find(FileDefectKind.Duplicate) is not null)
+            .Select(file => file.Name).ToHashSet();
+        var rejected = records.Where((_, i) => duplicates.Contains(concealed[i].Name)).Select(file => file.Name).ToList();
+        if (rejected.Count == 0) return concealed;
+        throw new IncompatibleColumnsException($"Nothing was loaded, as these files equal others: {FileNames.Some(rejected)}. "
+            + $"Remove or exclude them, or run {LoadOptions.Statement(table.Dataset, "duplicates", "allow")}.");
     }
 
     private static async Task<FileRecord> IdentifyAsync(
@@ -44,12 +60,22 @@ internal static class TaskRecords
         var record = new FileRecord(ExternalDeliveries.NameOf(slice.Path), local.RowGroups.Sum(group => group.Rows), default);
         if (local.Converted is { } converted)
             return record with { Rows = converted.Footer.Rows, Hash = local.Hash, Bytes = local.BytesFetched };
-        // No task reads all of a NetCDF file.
-        if (RowFileVersion.Is(slice.ETag)) return record;
+        if (RowFileVersion.Is(slice.ETag)) return await IdentifyNetCdfAsync(store, slice, record, ct);
         return await store.FindAsync(slice.Container, slice.Path, ct) is { } file && file.Is(slice.ETag)
             ? record with { Hash = await ContentHash.OfParquetAsync(store, footers, file, ct), Bytes = file.Length }
             : throw ConditionFailedException.ChangedDuringJob(slice.Container, slice.Path);
     }
+
+    // Of the tasks that share such a file, the first one hashes it.
+    private static async Task<FileRecord> IdentifyNetCdfAsync(
+        IObjectStore store, ParquetSlice slice, FileRecord record, CancellationToken ct)
+    {
+        var version = RowFileVersion.Parse(slice.ETag);
+        var file = new ObjectInfo(slice.Container, slice.Path, version.Length, version.ETag, default);
+        return record with { Hash = HasStart(slice) ? await ContentHash.OfNetCdfAsync(store, file, ct) : null, Bytes = file.Length };
+    }
+
+    private static bool HasStart(ParquetSlice slice) => slice.RowGroups.Contains(0);
 
     private static string FolderOf(JobRun run) => $"{JobFiles.Work(run.JobId, run.Run)}records/";
 }

@@ -45,6 +45,8 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
         if (write.Plan.Records is { } files)
         {
             var ofTasks = files.AwaitsTasks ? await TaskRecords.ReadAsync(publisher.Store, write.Run, ct) : [];
+            if (files.AwaitsTasks && (await relations.FindPseudonymsAsync(Output.Dataset, ct)).Columns.Count > 0)
+                ofTasks = await TaskRecords.ConcealAsync(publisher.Tables.Pseudonyms, table, [.. ofTasks], ct);
             records = FileRecords.ReplaceAll(table, FileRecords.After(table, files.Removed, [.. files.Stored, .. ofTasks]));
         }
         else if (change is { Removed.Count: > 0 })

@@ -79,6 +79,8 @@ public sealed class DatasetWriter(
             if (DatasetPseudonyms.HiddenIn(await FooterReader.ReadAsync(parquet ?? received.Name, target, ct), hidden) is { Count: > 0 } before)
                 options.OnHint?.Invoke($"'{path}' already has pseudonyms in {string.Join(", ", before)}. They are left unchanged.");
             parquet = await _pseudonyms.ReplaceAsync(parquet ?? received.Name, target, hidden, folder, ct);
+            var hash = findings.Hash ?? await ContentHash.OfFileAsync(received.Name, DatasetFolders.DataName(target), ct);
+            findings = findings with { Hash = await _pseudonyms.KeyAsync(hash, ct) };
         }
 
         if (parquet is not null) await findings.WriteAsync(parquet, ct);
@@ -186,7 +188,7 @@ public sealed class DatasetWriter(
 
         var (parquet, facts) = await TableFile.ConvertAsync(received.Name, name, options.Text, folder, ct, known);
         if (facts.Hint is { } hint) options.OnHint?.Invoke(hint);
-        var hash = hidden.Count == 0 ? await ContentHash.OfFileAsync(received.Name, name, ct) : null;
+        var hash = await ContentHash.OfFileAsync(received.Name, name, ct);
         return (parquet == received.Name ? null : parquet, new UploadFindings(hash, facts.Warnings));
     }
 

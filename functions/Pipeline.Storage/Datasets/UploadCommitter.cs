@@ -35,7 +35,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>The uploads that an import job has converted, by name.</summary>
     public IReadOnlyDictionary<string, Delivery> Imports { get; init; } = new Dictionary<string, Delivery>();
 
-    /// <summary>Whether uploaded Parquet files are hashed. Those of jobs and of pseudonymised tables are not.</summary>
+    /// <summary>Whether uploaded Parquet files are hashed. Those of jobs are not.</summary>
     public bool HashesFiles { get; init; }
 
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
@@ -112,7 +112,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             // A table keeps its schema if that was declared, and if it has been emptied for a new load.
             var replacesAll = removed.Count == table.Files.Count && rest.Count == 0 && (replace || removed.Count > 0);
             var takesSchema = !table.HasSchema || table.AwaitsColumns || (replacesAll && !DeclaredTypes.AreOf(table));
-            change = WithRecords(change, takesSchema, replace ? null : names.Union(removed.Select(UploadOrigin.NameOf).OfType<string>()));
+            var replaced = names.Union(removed.Select(UploadOrigin.NameOf).OfType<string>())
+                .Union(FileRecords.OverwrittenWith(table, removed.Where(file => Overwrite.Files.Contains(file.Path))));
+            change = WithRecords(change, takesSchema, replace ? null : replaced);
             if (takesSchema)
                 return change;
             var partitioner = new UploadPartitioner(store, catalog, table);

@@ -106,7 +106,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
                 files[i] = await PseudonymiseAsync(files[i], hidden, ct);
             files = [.. files.DistinctBy(file => file.Path)];
-            var committer = new UploadCommitter(store, catalog, tables) { IfEmpty = ifEmpty, HashesFiles = hidden.Count == 0 };
+            var committer = new UploadCommitter(store, catalog, tables) { IfEmpty = ifEmpty, HashesFiles = true };
             commit = await CommitLatestAsync(committer, dataset, files, replace, ct);
         }
         catch (StorageException e) when (IsRejection(e) || e is DatasetNotEmptyException)
@@ -151,8 +151,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
         if (DatasetUploads.IsRenamed(file.Path) && await pseudonyms.IsDoneAsync(await catalog.Footers.ReadAsync(file, ct), columns, ct))
             return file;
         // The same name each time, in case a host dies before the original is deleted.
-        var replaced =
-            await pseudonyms.ReplaceAsync(file, DatasetUploads.PseudonymisedName(file.Path, file.ETag), columns, isStrict: true, ct);
+        var replaced = await pseudonyms.ReplaceDeliveryAsync(file, DatasetUploads.PseudonymisedName(file.Path, file.ETag), columns, ct);
         await store.DeleteAsync(file.Container, file.Path, ct);
         return replaced;
     }

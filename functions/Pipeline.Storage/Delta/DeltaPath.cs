@@ -42,6 +42,9 @@ internal static partial class DeltaPath
     /// </summary>
     public static bool HasUuid(string path) => Uuid().IsMatch(path);
 
+    /// <summary>The UUID in such a name; null for another.</summary>
+    public static string? UuidOf(string path) => Uuid().Match(path) is { Success: true } name ? name.Groups["id"].Value : null;
+
     /// <summary>The version and kind of an object of the log; null for others.</summary>
     public static DeltaLogFile? Parse(string path)
     {
@@ -73,7 +76,7 @@ internal static partial class DeltaPath
     [GeneratedRegex(@"/_delta_log/(?<version>[0-9]{20})(?:\.(?<checkpoint>checkpoint)(?:\.(?<part>[0-9]{10})\.(?<parts>[0-9]{10})|\.[0-9a-fA-F-]{36})?\.(?:parquet|json)|\.json)$")]
     private static partial Regex LogFile();
 
-    [GeneratedRegex("[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}[^/]*$")]
+    [GeneratedRegex("(?<id>[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})[^/]*$")]
     private static partial Regex Uuid();
 }
 

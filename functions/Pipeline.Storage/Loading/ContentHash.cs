@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Pipeline.Storage.NetCdf;
 
 namespace Pipeline.Storage;
 
@@ -9,10 +10,21 @@ internal static class ContentHash
     // A larger Parquet file joins its table without being read.
     private const long MaxParquetBytes = 1 << 20;
     private const int Bytes = 16;
+    private const string KeyedPrefix = "keyed-";
+
+    // No task reads all of a NetCDF file, so a larger one is known by so many blocks, at equal distances.
+    private const int Blocks = 64;
+    private const int BlockBytes = 1 << 20;
 
     public static string Of(string text) => Shorten(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    public static bool IsValid(string? hash) => hash?.Length == 2 * Bytes && hash.All(char.IsAsciiHexDigitLower);
+    public static bool IsValid(string? hash) =>
+        (IsKeyed(hash) ? hash![KeyedPrefix.Length..] : hash) is { Length: 2 * Bytes } digits && digits.All(char.IsAsciiHexDigitLower);
+
+    public static bool IsKeyed(string? hash) => hash?.StartsWith(KeyedPrefix, StringComparison.Ordinal) == true;
+
+    /// <summary>A hash as a pseudonymised table stores it. A plain one would let anybody test guesses of a file's real values.</summary>
+    public static string Keyed(PseudonymRing ring, string hash) => IsKeyed(hash) ? hash : KeyedPrefix + Shorten(ring.Sign(hash));
 
     /// <summary>That of a local file after decompression, so that a file keeps it when it is archived.</summary>
     public static async Task<string> OfFileAsync(string file, string path, CancellationToken ct)
@@ -29,8 +41,9 @@ internal static class ContentHash
         return Shorten(hash.GetHashAndReset());
     }
 
-    /// <summary>Whether the hash of a file covers all its bytes, and not only a Parquet footer.</summary>
-    public static bool IsExact(ObjectInfo file) => file.Length <= MaxParquetBytes || !DatasetFolders.IsDataFile(file.Path);
+    /// <summary>Whether the hash of a file covers all its bytes, and not only a Parquet footer or some blocks.</summary>
+    public static bool IsExact(ObjectInfo file) => NetCdfFile.Is(file.Path)
+        ? file.Length <= Blocks * BlockBytes : file.Length <= MaxParquetBytes || !DatasetFolders.IsDataFile(file.Path);
 
     public static async Task<string> OfParquetAsync(IObjectStore store, FooterReader footers, ObjectInfo file, CancellationToken ct)
     {
@@ -38,6 +51,19 @@ internal static class ContentHash
         var content = new byte[file.Length];
         if (content.Length > 0) await store.ReadRangeAsync(file.Container, file.Path, 0, content, file.ETag, ct);
         return Shorten(SHA256.HashData(content));
+    }
+
+    public static async Task<string> OfNetCdfAsync(IObjectStore store, ObjectInfo file, CancellationToken ct)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var buffer = new byte[Math.Min(file.Length, BlockBytes)];
+        for (var block = 0L; block < Blocks && block * BlockBytes < file.Length; block++)
+        {
+            var offset = IsExact(file) ? block * BlockBytes : block * (file.Length - BlockBytes) / (Blocks - 1);
+            hash.AppendData(buffer, 0, await store.ReadRangeAsync(file.Container, file.Path, offset, buffer, file.ETag, ct));
+        }
+
+        return Shorten(hash.GetHashAndReset());
     }
 
     private static string Shorten(byte[] hash) => Convert.ToHexStringLower(hash, 0, Bytes);

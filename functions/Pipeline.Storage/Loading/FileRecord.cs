@@ -63,7 +63,7 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
 /// <param name="At">When it was loaded.</param>
 internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 {
-    /// <summary>Its <see cref="ContentHash"/>; null if it is known by name only, as in a pseudonymised table.</summary>
+    /// <summary>Its <see cref="ContentHash"/>; null if it is known by name only.</summary>
     public string? Hash { get; init; }
 
     /// <summary>The hash of other content under its name, which COPY INTO has not loaded; otherwise null.</summary>
@@ -100,6 +100,17 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     /// <summary>Equal for files with equal rows, of which partition folders are a part; null if that is unknown.</summary>
     public string? ContentKey() => Hash is null || Rows == 0 ? null : ContentKeyOf(Name, Hash);
+
+    /// <summary>Whether one run of Spark or of an exporter has written both. Its files may be equal.</summary>
+    public bool HasWriterOf(FileRecord other) => DeltaPath.UuidOf(Name) is { } run && run == DeltaPath.UuidOf(other.Name);
+
+    /// <summary>The record for a pseudonymised table. It has no notes, as they may quote values.</summary>
+    public FileRecord WithKeyedHash(PseudonymRing ring) =>
+        this with { Hash = Hash is null ? null : ContentHash.Keyed(ring, Hash), ChangedHash = null, Notes = null };
+
+    /// <summary>The same for a file behind a connection, whose path may name a person, and is nowhere else in the log.</summary>
+    public FileRecord WithoutPath(PseudonymRing ring) =>
+        (this with { Name = $"{Name.Split(':')[0]}:{ContentHash.Keyed(ring, Name)}", Hash = ContentKey() }).WithKeyedHash(ring);
 
     public static string ContentKeyOf(string name, string hash) =>
         string.Join('/', name.Split('/')[..^1].Where(HivePartition.IsPartition).Append(hash));

@@ -52,7 +52,7 @@ internal static class FileRecords
         FileRecord MarkDuplicate(FileRecord file)
         {
             var defects = (file.Defects ?? []).Where(defect => defect.Kind != FileDefectKind.Duplicate).ToList();
-            if (file.ContentKey() is { } key && !originals.TryAdd(key, file))
+            if (file.ContentKey() is { } key && !originals.TryAdd(key, file) && !file.HasWriterOf(originals[key]))
                 defects.Add(new FileDefect(FileDefectKind.Duplicate, originals[key].ShownName()));
             return defects.SequenceEqual(file.Defects ?? []) ? file : file with { Defects = defects.Count > 0 ? defects : null };
         }
@@ -75,6 +75,14 @@ internal static class FileRecords
     /// <summary>The actions that remove the records of some files.</summary>
     public static List<DeltaTransaction> Remove(DeltaSnapshot table, IEnumerable<string> names) =>
         ReplaceAll(table, After(table, names, []));
+
+    /// <summary>The files that Spark has written beside some overwritten ones, into which a compaction may have merged them.</summary>
+    public static IEnumerable<string> OverwrittenWith(DeltaSnapshot table, IEnumerable<DeltaAdd> overwritten)
+    {
+        var folders = overwritten.Select(file => CommitManifests.FolderOf(DeltaPath.ToObject(table.Dataset, file.Path))).ToHashSet();
+        return Of(table).Keys.Where(name =>
+            folders.Contains(CommitManifests.FolderOf($"{table.Dataset}/{name}")) && CommitManifests.IsOfSpark($"/{name}"));
+    }
 
     /// <summary>The actions for a query's result that replaces some files. If it was computed from them, it still has their rows.</summary>
     public static async Task<List<DeltaTransaction>> AfterReplaceAsync(

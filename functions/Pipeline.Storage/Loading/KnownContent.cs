@@ -18,7 +18,7 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
         {
             known = [];
             if (table is null) return null;
-            var moves = await MatcherOf(table, ct).FindMovesAsync(deliveries, ct);
+            var moves = await FindMovesAsync(table, deliveries, ct);
             var touched = deliveries.Where(file => IsUnchanged(table, file)).ToList();
             known = [.. touched, .. moves.Values];
             return await ChangeAsync(table, touched, moves, ct) is not { Added: [], Discarded: [], Transactions: [] } and var change
@@ -27,7 +27,16 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
         return known;
 
         async Task<bool> HasKnownAsync(DeltaSnapshot table) =>
-            deliveries.Any(file => IsUnchanged(table, file)) || (await MatcherOf(table, ct).FindMovesAsync(deliveries, ct)).Count > 0;
+            deliveries.Any(file => IsUnchanged(table, file)) || (await FindMovesAsync(table, deliveries, ct)).Count > 0;
+    }
+
+    // A file is also gone if a pseudonymised table has loaded it, or if Spark has overwritten it, perhaps with equal rows.
+    private Task<Dictionary<string, Delivery>> FindMovesAsync(DeltaSnapshot table, IEnumerable<Delivery> deliveries, CancellationToken ct)
+    {
+        var names = FileRecords.Of(table).Keys.Select(Path.GetFileName).ToHashSet();
+        var candidates = deliveries.Where(file => !ContentHash.IsKeyed(file.Hash))
+            .Where(file => !CommitManifests.IsOfSpark(file.File.Path) || names.Contains(Path.GetFileName(file.Name)));
+        return MatcherOf(table, ct).FindMovesAsync(candidates, ct);
     }
 
     private ContentMatcher MatcherOf(DeltaSnapshot table, CancellationToken ct) =>

@@ -120,7 +120,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         return record with
         {
             Defects = defects.Count > 0 ? defects : null,
-            Notes = notes.Length > 0 ? string.Concat(notes.EnumerateRunes().Take(MaxNotesLength)) : null,
+            Notes = notes.Length > 0 && !ContentHash.IsKeyed(record.Hash)
+                ? string.Concat(notes.EnumerateRunes().Take(MaxNotesLength)) : null,
         };
     }
 

@@ -12,11 +12,17 @@ internal sealed record UploadFindings(string? Hash, IReadOnlyList<string> Warnin
 
     public static UploadFindings None { get; } = new(null, []);
 
+    public static UploadFindings Of(ParquetFooter footer)
+    {
+        var metadata = footer.Metadata.ToLookup(entry => entry.Key, entry => entry.Value);
+        var warnings = s_defects.Where(defect => metadata.Contains(defect.Key)).Select(defect => defect.Warning);
+        return new UploadFindings(metadata[HashKey].FirstOrDefault(ContentHash.IsValid), [.. warnings]);
+    }
+
     public static Delivery Read(DatasetFile file)
     {
-        var metadata = file.Footer.Metadata.ToLookup(entry => entry.Key, entry => entry.Value);
-        var warnings = s_defects.Where(defect => metadata.Contains(defect.Key)).Select(defect => defect.Warning);
-        return new Delivery(file.Object, metadata[HashKey].FirstOrDefault(ContentHash.IsValid), [.. warnings]);
+        var (hash, warnings) = Of(file.Footer);
+        return new Delivery(file.Object, hash, warnings);
     }
 
     /// <summary>The same for several files, by name. Those that were uploaded as Parquet are hashed now, as copied blobs are.</summary>
@@ -28,9 +34,8 @@ internal sealed record UploadFindings(string? Hash, IReadOnlyList<string> Warnin
 
         async Task<Delivery> WithHashAsync(Delivery upload)
         {
-            var isOfAProgram = DeltaPath.HasUuid($"/{upload.Name}") || DatasetFolders.IsTableFile(upload.Name)
-                || DatasetFolders.IsOfOldStream(upload.File.Path);
-            var isConverted = RowOrigins.AsUploaded(upload.Name) != upload.Name;
+            var isOfAProgram = DatasetFolders.IsTableFile(upload.Name) || DatasetFolders.IsOfOldStream(upload.File.Path);
+            var isConverted = RowOrigins.AsUploaded(upload.Name) != upload.Name || ContentHash.IsKeyed(upload.Hash);
             return isOfAProgram || isConverted ? upload
                 : upload with { Hash = await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, upload.File, ct) };
         }

@@ -79,17 +79,41 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     /// <summary>Replaces the values of a file in the store that nobody reads yet. Those that are pseudonyms stay.</summary>
     /// <param name="file">The file.</param>
     /// <param name="target">Where the new one goes, which may be the same place.</param>
-    /// <param name="columns">The columns.</param>
-    /// <param name="isStrict">Whether the file must have all of them.</param>
+    /// <param name="columns">The columns, some of which it may lack.</param>
     /// <param name="ct">Stops the work.</param>
-    internal async Task<ObjectInfo> ReplaceAsync(ObjectInfo file, string target, IReadOnlyList<string> columns, bool isStrict, CancellationToken ct)
+    internal async Task<ObjectInfo> ReplaceAsync(ObjectInfo file, string target, IReadOnlyList<string> columns, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
         var local = await DownloadAsync(store, file.Container, file.Path, folder, ct);
         var known = (await FooterReader.ReadAsync(local, file.Path, ct)).Columns;
-        var there = isStrict ? columns : [.. columns.Where(c => known.Any(k => Same(k.Name, c)))];
+        var there = columns.Where(c => known.Any(k => Same(k.Name, c))).ToList();
         await using var replaced = PortableFile.OpenRead(await ReplaceAsync(local, file.Path, there, folder, ct));
         return await store.WriteAsync(file.Container, target, replaced, WriteCondition.None, ct);
+    }
+
+    /// <summary>The same for a delivered file, which must have all the columns. The new file's footer identifies the original.</summary>
+    internal async Task<ObjectInfo> ReplaceDeliveryAsync(
+        ObjectInfo file, string target, IReadOnlyList<string> columns, CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
+        var local = await DownloadAsync(store, file.Container, file.Path, folder, ct);
+        var parquet = await ReplaceAsync(local, file.Path, columns, folder, ct);
+        var findings = DatasetUploads.IsRenamed(file.Path)
+            ? UploadFindings.Of(await FooterReader.ReadAsync(local, file.Path, ct)) : UploadFindings.None;
+        var hash = await KeyAsync(findings.Hash ?? await ContentHash.OfFileAsync(local, file.Path, ct), ct);
+        await (findings with { Hash = hash }).WriteAsync(parquet, ct);
+        await using var replaced = PortableFile.OpenRead(parquet);
+        return await store.WriteAsync(file.Container, target, replaced, WriteCondition.None, ct);
+    }
+
+    /// <inheritdoc cref="ContentHash.Keyed"/>
+    internal async Task<string> KeyAsync(string hash, CancellationToken ct) => ContentHash.Keyed(await keys.GetAsync(ct), hash);
+
+    /// <summary>The records of files behind a connection, as a pseudonymised table stores them.</summary>
+    internal async Task<List<FileRecord>> ConcealAsync(IEnumerable<FileRecord> records, CancellationToken ct)
+    {
+        var ring = await keys.GetAsync(ct);
+        return [.. records.Select(record => record.WithoutPath(ring))];
     }
 
     /// <summary>Replaces the values of files that a commit is about to add, in their places.</summary>
@@ -105,7 +129,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
         {
             var path = DeltaPath.ToObject(dataset, added[i].Path);
             if (await store.FindAsync(DatasetFolders.Container, path, ct) is not { } file) continue; // Whoever reads it says so.
-            if (!await IsDoneAsync(await footers.ReadAsync(file, ct), columns, ct)) file = await ReplaceAsync(file, path, columns, isStrict: false, ct);
+            if (!await IsDoneAsync(await footers.ReadAsync(file, ct), columns, ct)) file = await ReplaceAsync(file, path, columns, ct);
             if (file.Length == added[i].Size) continue;
             var described = TableCommitter.Describe(dataset, file, await footers.ReadAsync(file, ct), []);
             added[i] = added[i] with

@@ -64,7 +64,8 @@ public sealed class PseudonymRewriter(
     {
         var (setting, began) = (await pseudonyms.FindAsync(dataset, ct), time.GetTimestamp());
         if (setting.Columns.Count == 0) return 0;
-        var generation = (await keys.GetAsync(ct)).Last;
+        var ring = await keys.GetAsync(ct);
+        var generation = ring.Last;
         while (await FindTableAsync(dataset, ct) is { } table)
         {
             var pending = new List<(DeltaAdd File, ObjectInfo Object)>();
@@ -86,7 +87,7 @@ public sealed class PseudonymRewriter(
             {
                 if (time.GetElapsedTime(began) > most) return pending.Count - index;
                 var target = DatasetUploads.PseudonymisedName(from.Path, $"{from.ETag} {generation} {string.Join(',', setting.Columns)}");
-                var made = await store.FindAsync(DatasetFolders.Container, target, ct) ?? await pseudonyms.ReplaceAsync(from, target, setting.Columns, isStrict: false, ct);
+                var made = await store.FindAsync(DatasetFolders.Container, target, ct) ?? await pseudonyms.ReplaceAsync(from, target, setting.Columns, ct);
                 added.Add(await FileOrigin.MoveAsync(store, dataset, TableCommitter.Describe(dataset, made, await footers.ReadAsync(made, ct), file.PartitionValues.Select(p => (p.Key, p.Value))), file, ct));
             }
 
@@ -98,6 +99,7 @@ public sealed class PseudonymRewriter(
                 PartitionBy = now.Metadata.PartitionColumns,
                 IsWhole = true,
                 AppliesPolicy = true,
+                Transactions = FileRecords.ReplaceAll(now, FileRecords.Of(now).Values.Select(file => file.WithKeyedHash(ring))),
             }, ct);
         }
 

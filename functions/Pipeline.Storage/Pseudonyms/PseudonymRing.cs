@@ -43,6 +43,9 @@ internal sealed class PseudonymRing
         return [.. Enumerable.Range(first, Last - first + 1).Select(generation => Compute(text, null, generation))];
     }
 
+    /// <summary>A keyed hash that rotations and erasures leave as it is. Its first byte sets it apart from all UTF-8 input.</summary>
+    public byte[] Sign(string text) => HMACSHA256.HashData(_generations[0].Key, (byte[])[0xFF, .. Encoding.UTF8.GetBytes(text)]);
+
     /// <summary>Forgets the key of a text. Nobody else may use the ring meanwhile.</summary>
     /// <returns>The pseudonym that it had.</returns>
     public string Forget(string text)

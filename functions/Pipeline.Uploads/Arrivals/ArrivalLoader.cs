@@ -29,7 +29,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         if (hidden.Count > 0) files = await PseudonymiseAsync(folder, files, hidden, ct);
         if (folder.Table is null or { AwaitsColumns: true }) files = await SortAsync(dataset, files, file => file.Path, ct);
         var rejected = new List<(ObjectInfo File, string Error)>();
-        await Bisection.CommitAsync(files, some => CommitAsync(folder, some, hidden.Count > 0, ct), async (file, error) =>
+        await Bisection.CommitAsync(files, some => CommitAsync(folder, some, ct), async (file, error) =>
         {
             if (hidden.Count > 0) await DeleteRejectedAsync(folder, file, ct);
             else rejected.Add((file, error.Message));
@@ -65,7 +65,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         }
     }
 
-    private async Task CommitAsync(ArrivalFolder folder, ObjectInfo[] files, bool isPseudonymised, CancellationToken ct)
+    private async Task CommitAsync(ArrivalFolder folder, ObjectInfo[] files, CancellationToken ct)
     {
         var copied = await Concurrent.SelectAsync([.. files.Where(file => !DatasetUploads.IsRenamed(file.Path))], DescribeAsync, ct);
         var copies = copied.DistinctBy(copy => copy.Name).ToDictionary(copy => copy.Name);
@@ -79,13 +79,12 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         {
             Overwrite = folder.Overwrite,
             Copies = copies,
-            HashesFiles = !isPseudonymised,
+            HashesFiles = true,
         };
         if (unknown.Count > 0) await UploadCompleter.CommitLatestAsync(committer, folder.Dataset, unknown, replace: false, ct);
 
-        // The files of a Spark job have unique names, may be equal, and can be millions.
         async Task<Delivery> DescribeAsync(ObjectInfo file) =>
-            new(file, DeltaPath.HasUuid(file.Path) ? null : await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, file, ct), []);
+            new(file, await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, file, ct), []);
     }
 
     private async Task<ObjectInfo[]> PseudonymiseAsync(
@@ -144,8 +143,10 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         {
             if (table is null) return null;
             var (removed, rest) = await UploadOrigin.RemoveAsync(Store, tables.Rewriter, table, overwrite.Names, ct, overwrite.Files);
-            return removed.Count == 0 ? null
-                : new TableChange("DELETE") { Removed = removed, Added = rest, Transactions = Forget(table, removed, overwrite.Names) };
+            if (removed.Count == 0) return null;
+            var merged = FileRecords.OverwrittenWith(table, removed.Where(file => overwrite.Files.Contains(file.Path)));
+            var records = Forget(table, removed, overwrite.Names.Concat(merged));
+            return new TableChange("DELETE") { Removed = removed, Added = rest, Transactions = records };
         }, ct);
     }
 

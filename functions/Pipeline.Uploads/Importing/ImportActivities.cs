@@ -185,7 +185,8 @@ public sealed class ImportActivities(
 
         async Task SaveFindingsAsync(IReadOnlyList<string> found)
         {
-            var hash = hidden.Count == 0 ? await ContentHash.OfFileAsync(local, file.Path, ct) : null;
+            var hash = await ContentHash.OfFileAsync(local, file.Path, ct);
+            if (hidden.Count > 0) hash = await pseudonyms.KeyAsync(hash, ct);
             await WorkflowFiles.WriteAsync(store, part.FindingsPath(), new PartFindings(hash, found), ct);
         }
 

@@ -74,6 +74,7 @@ internal sealed class ImportCommitter(
             parts.Add(await WorkflowFiles.FindAsync<PartFindings>(Store, part.FindingsPath(), ct) ?? new PartFindings(null, []));
         var hash =
             parts.Select(part => part.Hash).Aggregate((all, next) => all is null || next is null ? null : ContentHash.Of(all + next));
+        if (hash is not null && parts.Exists(part => ContentHash.IsKeyed(part.Hash))) hash = await tables.Pseudonyms.KeyAsync(hash, ct);
         var blob = new ObjectInfo(DatasetFolders.Container, file.Path, file.Length, file.ETag, default);
         return _deliveries[file.Path] = new Delivery(blob, hash, [.. parts.SelectMany(part => part.Warnings)]);
     }

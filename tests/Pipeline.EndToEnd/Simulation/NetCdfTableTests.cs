@@ -52,6 +52,29 @@ public sealed class NetCdfTableTests : IDisposable
             $$"""{ "kind": "batch", "name": "cells", "query": "{{query}}", "options": { "taskSize": "8MB" } }""";
     }
 
+    [SkippableTheory]
+    [InlineData("", "flagged", 4_800_000)]
+    [LongData("with (duplicates = 'reject')", "not loaded", 3_200_000)]
+    public async Task CopyInto_OfAMovedFile_CountsItOnce_AndReportsACopy(string options, string stateOfCopy, long rows)
+    {
+        const string Load = "copy into cells from 'lake:*.nc?variable=t'";
+        await PythonScript.RunAsync("Simulation/tables.py", "series", Folder);
+        await using var app = await RunningApp.StartAsync(
+            settings: new Dictionary<string, string?> { ["PipelineConnections:lake:directory"] = Folder });
+        await RunAsync($"create table cells (time timestamp, y int, x int, t float) {options}");
+        await RunAsync(Load);
+
+        File.Move(_sample.Folder["2020.nc"], _sample.Folder["old.nc"]);
+        File.Copy(_sample.Folder["2021.nc"], _sample.Folder["2021 (1).nc"]);
+        await RunAsync(Load);
+
+        Assert.Equal($"[{rows}]", await app.QueryAsync("select count(*) from cells"));
+        Assert.Equal($"[\"{stateOfCopy}\"]", await app.QueryAsync("select state from information_schema.files where state <> 'loaded'"));
+
+        Task RunAsync(string query) =>
+            app.RunAsync($$"""{ "kind": "batch", "name": "cells", "query": "{{query}}", "options": { "taskSize": "8MB" } }""");
+    }
+
     [Theory]
     [InlineData("era5.grib", "era5.grib", "engine='cfgrib'")]
     [InlineData("renamed.nc", "renamed.nc", "engine='cfgrib'")]
