@@ -204,6 +204,7 @@ internal sealed class StreamStatements(
             all[name] = StepPlanner.AsRun(definition);
             part = definition.Stream! with { ViewInputs = await views.PlanAsync(name, all, report.Notices, ct) };
             all[name] = StepPlanner.AsRun(definition with { Stream = part });
+            if (replaced is not null) await views.EnsureReadersGetDeletesAsync(name, all, ct);
         }
 
         var (lowering, widened) = (new SpecLowering(all), new Dictionary<string, IReadOnlyList<ColumnSchema>>());

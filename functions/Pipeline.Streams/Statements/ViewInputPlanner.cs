@@ -8,7 +8,7 @@ namespace Pipeline.Streams;
 /// Chooses how a stream reads live views: by their changelogs, and with the watermark of a single view if that bounds its state. If only
 /// the watermarks of their sources do, as for an interval join, it inlines their queries.
 /// </summary>
-internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService streams)
+internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService streams, DatasetCatalog datasets)
 {
     /// <summary>The <see cref="StreamPart.ViewInputs"/> of a view or a sink that a statement defines.</summary>
     /// <exception cref="SpecException">No stream can follow the views.</exception>
@@ -48,6 +48,7 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         if (mayGrow && !readsViews && await TryInlineAsync(name, parts, ct) is { } inlined && NeedsLessState(inlined, query))
         {
             var canStoreRows = query is not null || (await TryCompileAsync(name, parts, changing, ct)).Query is not null;
+            if (!canStoreRows) await EnsureRowsAreReproducibleAsync(name, parts, ct);
             if (!canStoreRows || !await MayDifferAsync(name, parts, ct)) return null;
         }
 
@@ -79,7 +80,24 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
     /// <summary>Whether a sink with a key would keep rows that a view loses when it is recomputed, unless it stores them.</summary>
     public async Task<bool> WouldMissDeletesAsync(
         StreamPart sink, string view, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct) =>
-        NeedsDeletes(sink) && await IsRecomputedAsync(view, parts, ct);
+        NeedsDeletes(sink) && await IsRecomputedAsync(view, parts, replaced: null, ct);
+
+    /// <summary>Checks that no reader with a key comes to miss deletes when a view gets the definition that it has in the parts.</summary>
+    /// <exception cref="SpecException">One would, because it was planned for rows that are only appended.</exception>
+    public async Task EnsureReadersGetDeletesAsync(string replaced, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        foreach (var (name, reader) in parts.Where(part => part.Key != replaced && NeedsDeletes(part.Value.Stream!)))
+        {
+            var appended = reader.Stream!.Kind == StreamPartKind.ViewSink ? reader.Tables.Values
+                : reader.Stream.ViewInputs?.Where(input => input.IsAppendOnly).Select(input => input.View) ?? [];
+            foreach (var view in appended)
+            {
+                if (!await IsRecomputedAsync(view, parts, replaced, ct)) continue;
+                throw new SpecException("", $"Corrections could then remove rows from '{view}', which '{name}' would not delete. "
+                    + $"Drop '{name}' first, and create it again afterwards.");
+            }
+        }
+    }
 
     // A hub's key only chooses a partition, and a PostgreSQL table has a key of its own.
     private static bool NeedsDeletes(StreamPart sink)
@@ -90,19 +108,22 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
     }
 
     // Whether a corrected window or a late row below a view replaces its table from a snapshot.
-    private async Task<bool> IsRecomputedAsync(string view, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    private async Task<bool> IsRecomputedAsync(
+        string view, IReadOnlyDictionary<string, ViewDefinition> parts, string? replaced, CancellationToken ct)
     {
         Nesting.EnsureStack();
         if (parts.GetValueOrDefault(view)?.Stream!.ViewInputs is not { } inputs) return false;
-        if (await FindStreamAsync(view, parts, ct) is not { Query.IsTotal: false } stream) return false;
+        if (await FindAsync(view) is not { Query.IsTotal: false } stream) return false;
         if (stream.Query.Plan is not RowPlan) return true;
         foreach (var lower in inputs.Select(input => input.View))
         {
-            if (await FindStreamAsync(lower, parts, ct) is { Query.IsWindowed: true }) return true;
-            if (await IsRecomputedAsync(lower, parts, ct)) return true;
+            if (await FindAsync(lower) is { Query.IsWindowed: true }) return true;
+            if (await IsRecomputedAsync(lower, parts, replaced, ct)) return true;
         }
 
         return false;
+
+        Task<CompiledStream?> FindAsync(string one) => one == replaced ? FindPlanAsync(one, parts, ct) : FindStreamAsync(one, parts, ct);
     }
 
     // A step is planned before its stream exists.
@@ -154,6 +175,30 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         }
 
         return false;
+    }
+
+    // Inlining is all that is left for this query, so it is rejected only if the cause of a difference has occurred.
+    private async Task EnsureRowsAreReproducibleAsync(string name, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        foreach (var view in InlinedQuery.Of(name, parts).Views.Where(view => parts[view].Stream!.Kind == StreamPartKind.View))
+        {
+            if (await FindChangeAsync(view, parts, ct) is not { } change) continue;
+            throw new SpecException("", $"This query would compute the live view '{view}' again from its source, and get other rows, "
+                + $"because {change}. Read that source instead, or drop '{view}' and create it again.");
+        }
+    }
+
+    private async Task<string?> FindChangeAsync(string view, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)
+    {
+        if (await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct) is { Definition.Generation: > 1, Query.IsTotal: false })
+            return "its query has changed";
+        foreach (var lookup in InlinedQuery.Of(view, parts).Tables.Values.Where(table => !parts.ContainsKey(table)))
+        {
+            var table = ConnectedName.Is(lookup) ? null : await datasets.Log.FindAsync(lookup, ct);
+            if (table?.CommittedAt > parts[view].Stream!.CreatedAt) return $"its lookup table '{lookup}' has changed";
+        }
+
+        return null;
     }
 
     // Null if that would not give the views' rows.

@@ -218,6 +218,37 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         Assert.Equal("1:5", await _app.RunAsync(View("pairs", Pairs), "flush", "from pairs"));
     }
 
+    [Theory]
+    [InlineData("update rates set rate = 5", "lookup table 'rates' has changed")]
+    [LongData("create or replace materialized view paid with (state.ttl = '1h') as select k, 5 * n as n, t from ticks", "query has changed")]
+    public async Task View_ThatMustRecomputeTheOneBelow_IsRejectedOnceThatWouldGiveOtherRows(string change, string reason)
+    {
+        const string Totals = "with (state.ttl = '1h') as select k, sum(n) as n from paid group by k";
+        Send(0, 1, second: 10);
+        await _app.RunAsync(Source(), "create table rates as select '0' as k, 2 as rate");
+        await _app.RunAsync("create materialized view paid with (state.ttl = '1h') as "
+            + "select ticks.k, n * rate as n, t from ticks join rates on ticks.k = rates.k");
+        Assert.Equal("0:2", await _app.RunAsync($"create materialized view early {Totals}", "flush", "from early"));
+        await _app.RunAsync("drop materialized view early", change);
+
+        var reply = await new ClusterSession(_app.Cluster).TryAsync($"create materialized view late {Totals}");
+
+        Assert.Contains(reason, Assert.IsType<Reply.Failed>(reply).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Replacement_ThatWouldLeaveRemovedRowsInASink_IsRejectedUntilThatIsDropped()
+    {
+        await _app.RunAsync(Source(), View("plain", "select k, t as window_start, n::hugeint as n from ticks"), View("bars", Bars));
+        await _app.RunAsync(View("upper", "from plain"), "create sink attached from upper with (dataset = 'copy', key = 'window_start')");
+
+        var reply = await new ClusterSession(_app.Cluster).TryAsync(View("upper", "from bars where n < 3"));
+
+        Assert.Contains("Drop 'attached' first", Assert.IsType<Reply.Failed>(reply).Message, StringComparison.Ordinal);
+        await _app.RunAsync(View("upper", "from plain where n < 3"), "drop sink attached", View("upper", "from bars where n < 3"));
+    }
+
     [Fact]
     public async Task Sink_OfRunningTotals_NeedsNoView()
     {
