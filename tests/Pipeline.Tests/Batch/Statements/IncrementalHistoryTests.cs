@@ -88,6 +88,7 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
     {
         private readonly GrowingDataset _t = new();
         private int _ids;
+        private int _rewrites;
         private bool _isOnlyAppended = true;
 
         private BatchBed Bed => _t.Bed;
@@ -105,12 +106,14 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
                     await UploadAsync($"{_ids}.csv", [_ids++, _ids++]);
                     break;
                 case Step.UploadAgain:
-                    await UploadAsync("again.csv", [_ids++, _ids++]);
+                    // A name from before a rewrite would be rejected.
+                    await UploadAsync($"again{_rewrites}.csv", [_ids++, _ids++]);
                     break;
                 case Step.ReplaceByUpload:
                     await UploadAsync($"{_ids}.csv", [_ids++, _ids++], replace: true);
                     break;
                 case Step.RewriteSource:
+                    _rewrites++;
                     await Bed.SqlAsync("create or replace table t as from t");
                     break;
                 case Step.RecreateSource:

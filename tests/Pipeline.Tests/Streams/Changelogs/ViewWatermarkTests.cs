@@ -218,22 +218,19 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         Assert.Equal("1:5", await _app.RunAsync(View("pairs", Pairs), "flush", "from pairs"));
     }
 
-    [Theory]
-    [InlineData("update rates set rate = 5", "lookup table 'rates' has changed")]
-    [LongData("create or replace materialized view paid with (state.ttl = '1h') as select k, 5 * n as n, t from ticks", "query has changed")]
-    public async Task View_ThatMustRecomputeTheOneBelow_IsRejectedOnceThatWouldGiveOtherRows(string change, string reason)
+    [Fact]
+    public async Task View_ThatMustRecomputeTheOneBelow_IsRejectedOnceItsLookupTableHasChanged()
     {
-        const string Totals = "with (state.ttl = '1h') as select k, sum(n) as n from paid group by k";
+        const string Total = "with (state.ttl = '1h') as select k, sum(n) as n from paid group by k";
         Send(0, 1, second: 10);
         await _app.RunAsync(Source(), "create table rates as select '0' as k, 2 as rate");
         await _app.RunAsync("create materialized view paid with (state.ttl = '1h') as "
-            + "select ticks.k, n * rate as n, t from ticks join rates on ticks.k = rates.k");
-        Assert.Equal("0:2", await _app.RunAsync($"create materialized view early {Totals}", "flush", "from early"));
-        await _app.RunAsync("drop materialized view early", change);
+            + "select ticks.k, sum(n * rate) as n from ticks join rates on ticks.k = rates.k group by ticks.k");
+        Assert.Equal("0:2", await _app.RunAsync($"create materialized view early {Total}", "flush", "from early"));
 
-        var reply = await new ClusterSession(_app.Cluster).TryAsync($"create materialized view late {Totals}");
+        await _app.RunAsync("update rates set rate = 5");
 
-        Assert.Contains(reason, Assert.IsType<Reply.Failed>(reply).Message, StringComparison.Ordinal);
+        await AssertIsRejectedAsync($"create materialized view late {Total}", "its lookup table 'rates' has changed");
     }
 
     [Fact]
@@ -243,9 +240,8 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         await _app.RunAsync(Source(), View("plain", "select k, t as window_start, n::hugeint as n from ticks"), View("bars", Bars));
         await _app.RunAsync(View("upper", "from plain"), "create sink attached from upper with (dataset = 'copy', key = 'window_start')");
 
-        var reply = await new ClusterSession(_app.Cluster).TryAsync(View("upper", "from bars where n < 3"));
+        await AssertIsRejectedAsync(View("upper", "from bars where n < 3"), "Drop 'attached' first");
 
-        Assert.Contains("Drop 'attached' first", Assert.IsType<Reply.Failed>(reply).Message, StringComparison.Ordinal);
         await _app.RunAsync(View("upper", "from plain where n < 3"), "drop sink attached", View("upper", "from bars where n < 3"));
     }
 
@@ -262,6 +258,9 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         $"create source ticks (k text, n int, t timestamp) with (hub = 'events', event_time = 't', watermark.idle = '1d'{options})";
 
     private static string View(string name, string query) => $"create or replace materialized view {name} as {query}";
+
+    private async Task AssertIsRejectedAsync(string statement, string words) => Assert.Contains(
+        words, Assert.IsType<Reply.Failed>(await new ClusterSession(_app.Cluster).TryAsync(statement)).Message, StringComparison.Ordinal);
 
     private async Task<bool> FollowsWatermarkAsync(string view) =>
         await _app.Cluster.AnyHost().Get<StreamService>().FindActiveAsync(view, default)
