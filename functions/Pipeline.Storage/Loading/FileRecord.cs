@@ -101,8 +101,15 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     /// <summary>Equal for files with equal rows, of which partition folders are a part; null if that is unknown.</summary>
     public string? ContentKey() => Hash is null || Rows == 0 ? null : ContentKeyOf(Name, Hash);
 
-    /// <summary>Whether one run of Spark or of an exporter has written both. Its files may be equal.</summary>
-    public bool HasWriterOf(FileRecord other) => DeltaPath.UuidOf(Name) is { } run && run == DeltaPath.UuidOf(other.Name);
+    /// <summary>Whether both are numbered parts of one run of Spark or of an exporter, which may be equal. A copy of one is not.</summary>
+    public bool HasWriterOf(FileRecord other)
+    {
+        var (own, others) = (Path.GetFileName(Name), Path.GetFileName(other.Name));
+        return own != others && DeltaPath.UuidOf(own) is { } run && run == DeltaPath.UuidOf(others)
+            && WithoutDigits(own) == WithoutDigits(others);
+
+        static string WithoutDigits(string name) => string.Concat(name.Where(character => !char.IsAsciiDigit(character)));
+    }
 
     /// <summary>The record for a pseudonymised table. It has no notes, as they may quote values.</summary>
     public FileRecord WithKeyedHash(PseudonymRing ring) =>

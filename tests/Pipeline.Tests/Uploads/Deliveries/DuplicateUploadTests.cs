@@ -132,6 +132,19 @@ public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<S
     }
 
     [Theory]
+    [InlineData("part-00001-ID-c000.csv", false)]
+    [InlineData("archive/part-00000-ID-c000.csv", true)]
+    [InlineData("part-00000-ID-c000 (1).csv", true)]
+    public void File_WithTheUuidAndContentOfAnother_IsADuplicateUnlessItIsAnotherPart(string name, bool isDuplicate)
+    {
+        var id = $"{Guid.NewGuid()}";
+        var files = new[] { "part-00000-ID-c000.csv", name }.Select(one =>
+            new FileRecord(one.Replace("ID", id, StringComparison.Ordinal), Rows: 1, default) { Hash = ContentHash.Of("rows") });
+
+        Assert.Equal(isDuplicate, FileRecords.After(null, [], [.. files])[1].Find(FileDefectKind.Duplicate) is not null);
+    }
+
+    [Theory]
     [InlineData("people", false)]
     [LongData("patients", true)]
     public async Task Erasure_RemovesTheRecordOfAFileThatNamesThePerson(string table, bool isPseudonymised)
