@@ -96,7 +96,7 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
         }
 
         Assert.Equal(_bed.Batch(batch), _bed.Sink.Rows());
-        Assert.Superset(new HashSet<string> { "Write stream-state .json", "Write stream-state rquet", "Write stream-state .pack" }, faults);
+        Assert.Superset(new HashSet<string> { "PUT stream-state .json", "PUT stream-state rquet", "PUT stream-state .pack" }, faults);
     }
 
     [Fact]
