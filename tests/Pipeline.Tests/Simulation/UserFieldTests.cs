@@ -7,7 +7,6 @@ using Pipeline.Simulation.Programs;
 using Pipeline.Simulation.Running;
 using Pipeline.Storage;
 using Pipeline.Storage.NetCdf;
-using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Simulation;

@@ -7,7 +7,6 @@ using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Hosting;
 using Pipeline.Tests.Infra;
-using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch.Budgets;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using Pipeline.Storage;
-using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Pipeline.Jobs;
 using Pipeline.Storage;
-using Pipeline.Tests.Storage;
 using Pipeline.Tests.Storage.Datasets;
 
 namespace Pipeline.Tests.Batch.Statements;

@@ -1,5 +1,4 @@
 using Pipeline.Governance;
-using Pipeline.Tests.Storage;
 using static Pipeline.Tests.Governance.AuditBed;
 
 namespace Pipeline.Tests.Governance;

@@ -1,5 +1,4 @@
 using Pipeline.Grid.Scheduling;
-using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 

@@ -4,7 +4,6 @@ using Pipeline.Grid.Applications;
 using Pipeline.Grid.Wire;
 using Pipeline.Storage;
 using Pipeline.Tests.Grid.Api;
-using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Grid.Scale;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Pipeline.Storage;
-using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Streams.Cost;
 

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Pipeline.Storage;
 using Pipeline.Streams;
-using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Streams.Runtime;
 
