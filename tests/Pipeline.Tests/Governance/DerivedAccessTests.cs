@@ -32,6 +32,17 @@ public sealed class DerivedAccessTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    public async Task View_ThatIsDroppedOrCreatedAgain_AnnouncesWhoCanReadWhatWasSavedFromItsName()
+    {
+        await CreateClosedAsync("viewer", "bonuses");
+        await SqlAsync("viewer", "create view lens as select 1 as id; create table snapshot as from lens");
+        await SqlAsync("viewer", "create or replace view lens as select id from bonuses");
+
+        Assert.Matches("user:analyst.* can now read 'snapshot'\\.", await SqlAsync("viewer", "drop view lens"));
+        Assert.Matches("user:analyst.* can no longer read 'snapshot'\\.", await SqlAsync("viewer", "create view lens as from bonuses"));
+    }
+
+    [Fact]
     public async Task Grant_OnACleanedCopy_CoversVersionsFromThenOn()
     {
         await CreateClosedAsync("clerk", "people");

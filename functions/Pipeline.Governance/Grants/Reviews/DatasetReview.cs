@@ -83,7 +83,12 @@ internal sealed class DatasetReview(
         if (ContentOf(old) == ContentOf(node) || (old.IsMissing && !node.IsPlainView)) return false;
         if (old.IsPlainView && (await changes.Before.IndirectReadersAsync(old.Subject)).Count > 0) return true;
         if (node.IsPlainView && (await changes.After.IndirectReadersAsync(node.Subject)).Count > 0) return true;
-        var name = Securables.Of(node.Subject)!.Name;
-        return (await ViewDependencies.FindAsync(changes.After.Check.Graph.Relations, name, [name], ct)).Count > 0;
+        var (name, relations) = (Securables.Of(node.Subject)!.Name, changes.After.Check.Graph.Relations);
+        // What was saved from a view also needs the sources of whatever view has that name now.
+        if (node.IsMissing && old.IsPlainView && (await changes.Before.ClosedSourcesAsync(old.Subject)).Count > 0) return true;
+        if (old.IsMissing && (await relations.ProbeAsync(name, ct)).MayFollowAnotherTable
+            && (await changes.After.ClosedSourcesAsync(node.Subject)).Count > 0)
+            return true;
+        return (await ViewDependencies.FindAsync(relations, name, [name], ct)).Count > 0;
     }
 }
