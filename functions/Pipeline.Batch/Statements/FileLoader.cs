@@ -1,4 +1,3 @@
-using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -51,7 +50,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var mayStoreNames = (await tables.Pseudonyms.FindAsync(target, ct)).Columns.Count == 0;
         var deliveries = mayStoreNames && log is not null ? new ExternalDeliveries(datasets, log, listing, schema) : null;
         var readsFirst = deliveries is { ReadsFirst: true };
-        var pending = listing.Files.Select(file => new SourceFile(file, PositionOf(file, log), deliveries?.IsUndecided(file) == true))
+        var pending = listing.Files
+            .Select(file => new SourceFile(file, FilePositions.Of(file, log), deliveries?.IsUndecided(file) == true))
             .Where(file => file.Position.From != file.Position.To).ToList();
 
         var notices = new List<string>();
@@ -71,6 +71,13 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         if (!IsForJob && (load.SkipsBadFiles || addsColumns || readsFirst)) loaded.Clear();
         var validator = new FileValidator(datasets, schema, into, log);
         var bad = load.SkipsBadFiles ? await validator.FindBadAsync(loaded, ct) : [];
+        if (deliveries is not null && options.Duplicates != LoadPolicy.Allow)
+        {
+            var fresh = pending.Where(file => file.IsNew).IntersectBy(loaded, file => file.Object).Select(file => file.Object);
+            foreach (var (file, former) in FilePositions.FindUnrecordedMoves(log!, listing, [.. fresh]))
+                bad[file] = FormerPaths.Explain(target, former);
+        }
+
         if (deliveries is not null) await deliveries.AdmitAsync(loaded, bad, load.SkipsBadFiles, ct);
         // Without a position, the next run tries them again.
         pending.RemoveAll(file => bad.ContainsKey(file.Object));
@@ -86,15 +93,6 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
             Records = records with { AwaitsTasks = !readsFirst && loaded.Count > 0 },
         };
         return new OpenTable(datasets, rows, name) { Load = planned };
-    }
-
-    // A file is the same through any folder or glob of its connection. A position has only hashes, as a path may name a person.
-    private static ReadPosition PositionOf(ObjectInfo file, DeltaSnapshot? log)
-    {
-        var (connection, path) = ConnectedStore.FileOf(file.Path);
-        var id = ReadPosition.FilePrefix + Fingerprint.Of(connection.ToLowerInvariant(), path);
-        var version = PositionOwner.Hash($"{file.ETag.Trim('"')} {SqlText.Number(file.Length)}");
-        return new ReadPosition(id, ReadPosition.Stored(log, id), version);
     }
 
     private string DescribeMoves(HashSet<ObjectInfo> moved) =>

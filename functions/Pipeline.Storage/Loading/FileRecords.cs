@@ -11,8 +11,9 @@ namespace Pipeline.Storage;
 /// </remarks>
 internal static class FileRecords
 {
-    // Beyond this, the oldest records without a defect go, because each snapshot holds them all in memory.
-    private const int MaxRecords = 50_000;
+    /// <summary>Beyond this, the oldest records without a defect go, because each snapshot holds them all in memory.</summary>
+    public const int MaxRecords = 50_000;
+
     private const string Prefix = "pipeline.delivery:";
 
     private static readonly ConditionalWeakTable<DeltaTransaction, FileRecord?> s_parsed = [];
@@ -108,6 +109,13 @@ internal static class FileRecords
 
         FileRecord RecordOf(IGrouping<string, UploadPart> same) => Of(table).GetValueOrDefault(same.Key) ?? new FileRecord(
             same.Key, same.Sum(part => part.Rows), DateTimeOffset.FromUnixTimeMilliseconds(same.Max(part => part.ModificationTime)));
+    }
+
+    /// <summary>The delivered files that a table has rows of, and knows by name only.</summary>
+    public static async Task<Dictionary<string, FileRecord>> WithoutHashAsync(IObjectStore store, DeltaSnapshot table, CancellationToken ct)
+    {
+        var loaded = (await InFilesAsync(store, table, table.Files.Values, ct)).Concat(Of(table).Values.Where(file => file.IsUntracked));
+        return loaded.Where(file => file.Hash is null).DistinctBy(NameOf).ToDictionary(NameOf);
     }
 
     /// <summary>The files of a table's own folder that have no rows in it any more, and one of some values in their name.</summary>

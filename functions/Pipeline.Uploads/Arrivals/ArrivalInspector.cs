@@ -22,6 +22,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
             await new TextArrivals(Store, receipts, folder).InspectAsync(ct);
             await new WriterCommits(catalog, folder).InspectAsync(ct);
             if (folder.Table is null) await InspectPlainFolderAsync(folder, ct);
+            else await RejectArchivedAsync(folder, folder.Table, ct);
             FindMissing(folder);
             KeepDeleted(folder);
             await NotifyAsync(folder, ct);
@@ -69,6 +70,25 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
         {
             if (!objects.ContainsKey(ImportReceipts.WaitingPathOf(path)) || await receipts.TryIgnoreAsync(path, ct)) objects.Remove(path);
         }
+    }
+
+    // A file that has moved before it got a hash cannot be told from a new one.
+    private async Task RejectArchivedAsync(ArrivalFolder folder, DeltaSnapshot table, CancellationToken ct)
+    {
+        if (folder.Ready.Count == 0 || LoadOptions.Of(table).Duplicates == LoadPolicy.Allow) return;
+        var (records, logged) = (FileRecords.Of(table), table.LoggedObjects());
+        var suspects = folder.Ready.Where(file => !WasLoaded(file.Path))
+            .SelectMany(file => FormerPaths.Of(file.Path[(folder.Dataset.Length + 1)..]), (file, former) => (File: file, Former: former))
+            .Where(one => IsGoneWithoutHash($"{folder.Dataset}/{one.Former}")).ToList();
+        if (suspects.Count == 0) return;
+        var unhashed = await FileRecords.WithoutHashAsync(Store, table, ct);
+        foreach (var (file, former) in suspects.Where(one => unhashed.ContainsKey(Delivery.NameOf($"{folder.Dataset}/{one.Former}"))))
+            folder.Reject(file, FormerPaths.Explain(folder.Dataset, $"'{former}'"));
+
+        bool WasLoaded(string path) => logged.Contains(path) || folder.Objects.ContainsKey(ImportReceipts.DonePathOf(path));
+
+        bool IsGoneWithoutHash(string path) =>
+            !folder.Objects.ContainsKey(path) && WasLoaded(path) && records.GetValueOrDefault(Delivery.NameOf(path))?.Hash is null;
     }
 
     // Spark deletes its files at the start of an overwrite, and a move is recognised when the new blob is loaded.

@@ -7,8 +7,8 @@ namespace Pipeline.Uploads;
 
 /// <summary>Inspects the folders that have changed since the last sweep, and signals the watch of those that need it.</summary>
 internal sealed partial class DatasetSweep(
-    DatasetCatalog catalog, ImportReceipts receipts, Imports imports, UploadManifests manifests, IConfiguration configuration,
-    ILogger<DatasetSweep> logger)
+    DatasetCatalog catalog, TableCommitter tables, ImportReceipts receipts, Imports imports, UploadManifests manifests,
+    IConfiguration configuration, ILogger<DatasetSweep> logger)
 {
     private const string StateName = "datasets";
 
@@ -59,21 +59,26 @@ internal sealed partial class DatasetSweep(
         var settled = stored.Where(one => only?.Contains(one.Key) == false || digests.ContainsKey(one.Key)).ToDictionary();
         var unfinished = new List<string>();
         var watches = new List<string>();
-        foreach (var (dataset, digest) in digests.Where(one => one.Value != stored.GetValueOrDefault(one.Key)?.Digest))
+        var backfill = new HashBackfill(catalog, tables);
+        foreach (var (dataset, digest) in digests)
         {
-            var announced = stored.GetValueOrDefault(dataset)?.LastDelivery ?? DateTimeOffset.MinValue;
+            var last = stored.GetValueOrDefault(dataset);
+            if (last is { IsHashed: true } && last.Digest == digest) continue;
+            var announced = last?.LastDelivery ?? DateTimeOffset.MinValue;
             try
             {
                 if (await new ArrivalInspector(catalog, receipts).InspectAsync(dataset, ct) is not { } folder) continue;
                 var progress = await AdvanceAsync(client, folder, announced, watches, ct);
-                if (progress == Progress.Loading) unfinished.Add(dataset);
-                if (progress == Progress.Settled) settled[dataset] = new SettledFolder(digest, LastDeliveryTo(folder));
+                var isHashed = last is { IsHashed: true } || await backfill.RunAsync(folder, ct);
+                if (progress == Progress.Loading || !isHashed) unfinished.Add(dataset);
+                if (progress == Progress.Settled) settled[dataset] = new SettledFolder(digest, LastDeliveryTo(folder), isHashed);
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
                 LogNotSwept(dataset, e.Message);
                 // The list of datasets shows these errors, and each denial is audited.
-                if (e is DataPolicyException or InvalidObjectNameException) settled[dataset] = new SettledFolder(digest, announced);
+                if (e is DataPolicyException or InvalidObjectNameException)
+                    settled[dataset] = new SettledFolder(digest, announced, IsHashed: true);
             }
         }
 
@@ -156,5 +161,6 @@ internal sealed partial class DatasetSweep(
 
     /// <param name="Digest">The folder's <see cref="FolderDigest"/> when nothing was left to do.</param>
     /// <param name="LastDelivery">The time of its newest file or marker, of which its subscribers know.</param>
-    private sealed record SettledFolder(string Digest, DateTimeOffset LastDelivery);
+    /// <param name="IsHashed">Whether the <see cref="HashBackfill"/> has nothing left to do there.</param>
+    private sealed record SettledFolder(string Digest, DateTimeOffset LastDelivery, bool IsHashed = false);
 }

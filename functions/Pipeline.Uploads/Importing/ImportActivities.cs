@@ -9,7 +9,7 @@ public sealed class ImportActivities(
     IObjectStore store, JobSpecs specs, JobPlans plans, ImportReceipts receipts, TableCommitter tables, DatasetCatalog catalog, FooterReader footers, UploadManifests manifests, DatasetPseudonyms pseudonyms, TimeProvider time)
 {
     // A part that takes a few seconds: what is lost with a host is little, and progress is seen.
-    private const long PartBytes = 128L << 20;
+    internal const long PartBytes = 128L << 20;
 
     // The last row of a part may be this much longer.
     private const int Slack = 1 << 20;

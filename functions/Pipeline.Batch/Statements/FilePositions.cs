@@ -1,0 +1,49 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>The positions of the files that COPY INTO has loaded. They have only hashes, as a path may name a person.</summary>
+internal static class FilePositions
+{
+    /// <summary>A file is the same through any folder or glob of its connection.</summary>
+    public static ReadPosition Of(ObjectInfo file, DeltaSnapshot? log) =>
+        new(IdOf(file), ReadPosition.Stored(log, IdOf(file)), VersionOf(file));
+
+    /// <summary>The new files that seem to be moved ones without a record, each with a description of that one.</summary>
+    public static List<(ObjectInfo File, string Former)> FindUnrecordedMoves(DeltaSnapshot log, FileListing listing, List<ObjectInfo> files)
+    {
+        if (files.Count == 0) return [];
+        var positions = log.Transactions.Values
+            .Where(one => one.AppId.StartsWith(ReadPosition.FilePrefix, StringComparison.Ordinal) && one.Version != ReadPosition.None)
+            .ToDictionary(one => one.AppId, one => one.Version);
+        var recorded = FileRecords.Of(log).Values.Where(file => file.Hash is not null).Select(file => file.Name.Split(':', 2))
+            .Where(name => name.Length == 2).Select(name => IdOf(name[0], name[1]));
+        foreach (var id in listing.Files.Select(IdOf).Concat(recorded)) positions.Remove(id);
+
+        var versions = positions.Values.ToHashSet();
+        var moves = new List<(ObjectInfo, string)>();
+        foreach (var file in positions.Count > 0 ? files : [])
+        {
+            var (connection, path) = ConnectedStore.FileOf(file.Path);
+            var former = FormerPaths.Of(path).Where(one => one.StartsWith(listing.Folder.Below("").Table, StringComparison.Ordinal))
+                .FirstOrDefault(one => positions.ContainsKey(IdOf(connection, one)));
+            if (former is not null) moves.Add((file, $"'{former}'"));
+            else if (versions.Contains(VersionOf(file))) moves.Add((file, "a file with the same size and ETag"));
+        }
+
+        return moves;
+    }
+
+    private static long VersionOf(ObjectInfo file) => PositionOwner.Hash($"{file.ETag.Trim('"')} {SqlText.Number(file.Length)}");
+
+    private static string IdOf(ObjectInfo file)
+    {
+        var (connection, path) = ConnectedStore.FileOf(file.Path);
+        return IdOf(connection, path);
+    }
+
+    private static string IdOf(string connection, string path) =>
+        ReadPosition.FilePrefix + Fingerprint.Of(connection.ToLowerInvariant(), path);
+}

@@ -1,0 +1,90 @@
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Storage;
+using Pipeline.Tests.InProcess;
+using Pipeline.Uploads;
+
+namespace Pipeline.Tests.Uploads.Deliveries;
+
+/// <summary>Files that were loaded before version 1.5 have no records, and moving them still counts nothing twice.</summary>
+[Trait("Tier", "Full")]
+public sealed class UnhashedFileTests(SharedCluster shared) : IClassFixture<SharedCluster>
+{
+    private const string First = "shop,n\n1,10\n";
+
+    private readonly ClusterSession _session = new(shared.Cluster);
+
+    [Fact]
+    public async Task CopiedFile_ThatTheSweepHasHashed_IsKnownUnderAnyName()
+    {
+        var folder = new DeliveryFolder(shared.Cluster, "hashed");
+        await folder.DeliverAsync("a.csv", First);
+        await folder.DeliverAsync("b.csv", "shop,n\n2,20\n");
+        await folder.DeliverAsync("wrong.csv", "shop,n\n3,30\n");
+        await folder.DeleteFileAsync("wrong.csv");
+        await _session.RunAsync("optimize hashed", "update hashed set n = 11 where shop = 1");
+        await RemoveRecordsAsync("hashed");
+        await folder.LoadAsync();
+
+        await folder.DeleteBlobAsync("a.csv");
+        await folder.DeliverAsync("done/2026-11.csv", First);
+
+        Assert.Equal("1:11 2:20", await _session.RunAsync("from hashed"));
+        Assert.Equal("b.csv:loaded done/2026-11.csv:loaded", await folder.StatesAsync());
+    }
+
+    [Fact]
+    public async Task CopiedFile_ThatIsArchivedBeforeItIsHashed_IsListed()
+    {
+        var folder = new DeliveryFolder(shared.Cluster, "early");
+        await folder.DeliverAsync("a.csv", First);
+        await folder.DeliverAsync("monday/sales.csv", "shop,n\n2,20\n");
+        await RemoveRecordsAsync("early");
+
+        await folder.DeleteBlobAsync("a.csv");
+        await folder.DeleteBlobAsync("monday/sales.csv");
+        await folder.CopyAsync("archive/a.csv.gz", DeliveryFolder.Gzip(First));
+        await folder.DeliverAsync("tuesday/sales.csv", "shop,n\n3,30\n");
+
+        Assert.Equal("1:10 2:20 3:30", await _session.RunAsync("from early"));
+        Assert.Contains("archive/a.csv.gz:not loaded", await folder.StatesAsync(), StringComparison.Ordinal);
+        Assert.NotEmpty((await folder.QueryAsync("from early")).Warnings!);
+        await _session.RunAsync("alter table early set (duplicates = 'allow')");
+        await folder.LoadAsync();
+        Assert.Equal("1:10 1:10 2:20 3:30", await _session.RunAsync("from early"));
+    }
+
+    [Theory]
+    [InlineData("archived", "archive/a.csv", true)]
+    [InlineData("renamed", "first.csv", false)]
+    public async Task FileOfCopyInto_ThatIsMoved_IsListed(string table, string moved, bool isWrittenAgain)
+    {
+        var (inbox, load) = (Path.Combine(shared.Cluster.Lake, table), $"copy into {table} from 'lake:{table}'");
+        Directory.CreateDirectory(Path.Combine(inbox, "archive"));
+        await File.WriteAllTextAsync(Path.Combine(inbox, "a.csv"), First);
+        await _session.RunAsync($"create table {table} (shop int, n int)", load);
+        await RemoveRecordsAsync(table);
+
+        File.Move(Path.Combine(inbox, "a.csv"), Path.Combine(inbox, moved));
+        if (isWrittenAgain) File.SetLastWriteTimeUtc(Path.Combine(inbox, moved), DateTime.UtcNow.AddDays(-1));
+        await File.WriteAllTextAsync(Path.Combine(inbox, "b.csv"), "shop,n\n2,200\n");
+
+        Assert.Equal("1:10 2:200", await _session.RunAsync(load, load, $"from {table}"));
+        var states = await new DeliveryFolder(shared.Cluster, table).StatesAsync();
+        Assert.Contains($"lake:{table}/{moved}:not loaded", states, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a.csv", "")]
+    [InlineData("shop/old/a.csv.gz", "a.csv a.csv.gz old/a.csv old/a.csv.gz shop/a.csv shop/a.csv.gz shop/old/a.csv")]
+    [InlineData("old/day=1/a.csv", "day=1/a.csv")]
+    public void FormerPaths_LackFoldersOrTheCompression(string path, string expected) =>
+        Assert.Equal(expected, string.Join(' ', FormerPaths.Of(path).Order(StringComparer.Ordinal)));
+
+    // Leaves the table and the sweep's state as version 1.4 has them.
+    private async Task RemoveRecordsAsync(string table)
+    {
+        var tables = shared.Cluster.AnyHost().Services.GetRequiredService<TableCommitter>();
+        await tables.CommitAsync(table, latest => new TableChange("WRITE") { Transactions = FileRecords.ReplaceAll(latest, []) }, default);
+        await new ArrivalState(shared.Cluster.Storage.Objects).DeleteAsync("datasets", default);
+    }
+}
