@@ -67,6 +67,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal OutputRead? OutputRead { get; init; }
 
+    /// <summary>Where a repeated task looks for the job's commit; null if it makes none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal TargetLog? TargetLog { get; init; }
+
     /// <summary>What is done with each group or batch of the query's rows; null for nothing.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal PlannedApply? Apply { get; init; }

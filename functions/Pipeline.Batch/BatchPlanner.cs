@@ -79,7 +79,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
             : await lowering.LowerAsync(spec, open, faults, cancellationToken);
-        return new LoweredJob(lowered, open, faults);
+        return new LoweredJob(lowered, open, faults) { Relations = catalog.Relations };
     }
 
     /// <summary>The second half. Without a job's id, it only checks.</summary>
@@ -130,6 +130,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             IsDeterministic = query.IsDeterministic,
             Checks = spec.Checks,
             Export = spec.Export,
+            TargetLog = await TargetLog.FindAsync(job.Relations, lowered, cancellationToken),
             Sources = await OutputSources.FindAsync(lowered, open, plan),
             Notes = lowered.Statement?.Refresh is { } refresh
                 ? [$"Refresh: {refresh.Mode}, because {refresh.Reason}.", .. plan.Notes] : plan.Notes,

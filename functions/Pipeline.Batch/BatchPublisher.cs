@@ -107,6 +107,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         {
             var relations = resolved ?? datasets.Relations;
             var change = HasCommitted(table, write.Run) ? null : await target.ChangeAsync(this, relations, write, table, ct);
+            if (change is not null && write.Plan.TargetLog?.KeyOf(write.Run) is { } key) change = change with { Id = key.Id, Key = key };
             return await Checks.GuardAsync(write.Plan, change, ct);
         }
     }

@@ -47,7 +47,7 @@ internal sealed class UndropHandler(CatalogStatement statement) : RelationHandle
 }
 
 /// <summary>Commits it.</summary>
-internal sealed class UndropTarget(PlannedStatement statement, PlannedUndrop undrop) : CatalogTarget(statement)
+internal sealed class UndropTarget(PlannedStatement statement, PlannedUndrop undrop, TargetLog? log) : CatalogTarget(statement)
 {
     public override bool IsQuick => false;
 
@@ -55,7 +55,7 @@ internal sealed class UndropTarget(PlannedStatement statement, PlannedUndrop und
 
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
-        await publisher.Tables.RecycleBin.RestoreAsync(undrop.Dropped, undrop.Name, ct);
+        await publisher.Tables.RecycleBin.RestoreAsync(undrop.Dropped, undrop.Name, log?.KeyOf(run), ct);
         return StatementResult.Nothing with { Version = (await publisher.Tables.FindLogAsync(undrop.Name, ct))?.Version };
     }
 }

@@ -12,6 +12,9 @@ internal sealed record LoweredJob(LoweredQuery Query, IReadOnlyList<OpenTable> O
     private const int MaxUnprunedFiles = 32;
     private const long TinyBytes = 1 << 20;
 
+    /// <summary>Has its names as they were resolved.</summary>
+    public required RelationCatalog Relations { get; init; }
+
     /// <summary>Whether DuckDB alone skips the files and row groups that its conditions rule out.</summary>
     public bool SkipsPruning { get; init; }
 

@@ -94,7 +94,7 @@ internal sealed class CatalogCommands(
     /// <exception cref="StorageException">The dataset has changed, so that it no longer fits.</exception>
     public async Task<StatementResult> RunAsync(CatalogCommand command, JobRun run, CancellationToken ct)
     {
-        var id = $"{run.JobId}~{run.Run}";
+        var id = TargetLog.CommitIdOf(run);
         var nothing = StatementResult.Nothing;
         var statement = command.Statement;
         switch (command)

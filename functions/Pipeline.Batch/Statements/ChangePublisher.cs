@@ -42,6 +42,15 @@ internal sealed class ChangePublisher(
             Parallel.ForAsync(0, done.Length, new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = ct }, work);
     }
 
+    /// <summary>The rows that the committed files have changed.</summary>
+    public async Task<FileChanges> ChangesAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        if (plan.WrittenRows is { } small) return small.Changes;
+        var tasks = (await plans.ReadAsync<RewritePlan>(run, ct, PlanName)).Tasks.Count;
+        var done = await Concurrent.SelectAsync([.. Enumerable.Range(0, tasks)], index => FindAsync(run, index, ct), ct);
+        return FileChanges.Sum([.. done.OfType<FileChanges>()]);
+    }
+
     /// <summary>Commits files that have been written, starting from the version that was <paramref name="resolved"/>, if given.</summary>
     /// <inheritdoc cref="PublishAsync" path="/exception"/>
     public async Task<StatementResult> CommitAsync(
@@ -151,7 +160,7 @@ internal sealed class ChangePublisher(
     private async Task<TableChange?> ChangeAsync(BatchPlan plan, JobRun run, FileChanges changes, DeltaSnapshot? table,
         CancellationToken ct)
     {
-        var (id, read, writesRows) = ($"{run.JobId}~{run.Run}", plan.OutputRead!, changes.ChangesFiles());
+        var (id, read, writesRows) = (TargetLog.CommitIdOf(run), plan.OutputRead!, changes.ChangesFiles());
         if (table is not null
             && (await datasets.Log.ActionsSinceAsync(table, read.Version ?? 0, ct))?.Any(a => a.CommitInfo?.TxnId == id) == true)
             return null;

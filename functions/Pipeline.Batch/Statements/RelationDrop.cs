@@ -36,7 +36,7 @@ internal sealed class RelationDrop(DatasetCatalog datasets, TableCommitter table
             var wasWritten = false;
             var isDeleted = await tables.DeleteAsync(Name, table =>
             {
-                wasWritten = table?.Metadata.Id == relation.TableId && table?.Version > retained;
+                wasWritten = table?.Metadata.Id == relation.TableId && table?.Version > retained?.Version;
                 return IsMeant(table) && !wasWritten;
             }, ct, OnHidden, Statement);
             if (isDeleted || (!wasWritten && await WasDroppedAsync(ct)))
@@ -46,7 +46,7 @@ internal sealed class RelationDrop(DatasetCatalog datasets, TableCommitter table
             }
 
             // UNDROP would bring the table back without those writes, or although it was not dropped.
-            if (retained is { } version) await tables.RecycleBin.DiscardAsync(Name, relation.TableId!, version, Statement, ct);
+            if (retained is not null) await tables.RecycleBin.DiscardAsync(retained, ct);
             if (!wasWritten) return false;
         }
 
@@ -63,7 +63,11 @@ internal sealed class RelationDrop(DatasetCatalog datasets, TableCommitter table
         return isOwn || Statement is null || relation.TableId is null;
     }
 
-    // Whether what is gone counts as dropped by this statement. A view and a plain folder leave no trace of who has removed them.
-    private async Task<bool> WasDroppedAsync(CancellationToken ct) => Statement is null || relation.TableId is null
-        || (!TransactionScope.IsStaging && await tables.Deletion.WasDroppedByAsync(Name, Statement, ct));
+    // Whether what is gone counts as dropped by this statement. That is assumed if its log has gone with it.
+    private async Task<bool> WasDroppedAsync(CancellationToken ct)
+    {
+        if (Statement is null) return true;
+        if (TransactionScope.IsStaging) return relation.TableId is null;
+        return await tables.Deletion.WasDroppedByAsync(Name, Statement, ct) ?? true;
+    }
 }

@@ -23,14 +23,14 @@ internal abstract class JobTarget
     public virtual IReadOnlyList<string> Description => [];
 
     public static JobTarget Of(BatchPlan plan) => plan.Statement is { } statement
-        ? OfStatement(statement, plan.Output)
+        ? OfStatement(statement, plan.Output, plan.TargetLog)
         : OfQuery(plan.Output, plan.Sink, plan.Export, isIncremental: plan.Positions.Count > 0);
 
     /// <summary>The target of a job that is being planned.</summary>
     public static JobTarget Of(LoweredQuery query)
     {
         var spec = query.Spec;
-        if (query.Statement is { } statement) return OfStatement(statement, spec.Output);
+        if (query.Statement is { } statement) return OfStatement(statement, spec.Output, log: null);
         // A statement that could not be lowered has its errors already.
         return spec.Statement is null ? OfQuery(spec.Output, spec.Sink, spec.Export, spec.IsIncremental) : new ResultTarget();
     }
@@ -49,6 +49,10 @@ internal abstract class JobTarget
     /// <summary>Commits the job's work, and returns the values of its <see cref="SummaryColumns"/> as SQL. It may run twice.</summary>
     public abstract Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct);
 
+    /// <summary>Those values, for a commit of an earlier attempt to a table that has been renamed or dropped since.</summary>
+    public virtual Task<string[]> SummarizeEarlierAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) =>
+        Task.FromResult(StatementResult.Nothing.ToSql());
+
     /// <summary>Removes what the job has written. If it may still run, it is first barred from committing that.</summary>
     public virtual Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) => Task.CompletedTask;
 
@@ -65,7 +69,7 @@ internal abstract class JobTarget
         return sink is null ? target : new SinkTarget(sink, target);
     }
 
-    private static JobTarget OfStatement(PlannedStatement statement, BatchOutputSpec? output) => output switch
+    private static JobTarget OfStatement(PlannedStatement statement, BatchOutputSpec? output, TargetLog? log) => output switch
     {
         not null when statement.Partitions is { } delete => new PartitionDeleteTarget(output, delete),
         { Mode: BatchOutputSpec.Change } => new ChangeTarget(output),
@@ -76,7 +80,7 @@ internal abstract class JobTarget
         _ when statement.Streams is { } streams => new StreamTarget(statement, streams),
         _ when statement.Flush is { } flush => new FlushTarget(statement, flush),
         _ when statement.Type is { } type => new TypeTarget(statement, type),
-        _ when statement.Undrop is { } undrop => new UndropTarget(statement, undrop),
+        _ when statement.Undrop is { } undrop => new UndropTarget(statement, undrop, log),
         _ when statement.Schema is { } schema => new SchemaTarget(statement, schema),
         _ when statement.Access is { } access => new GrantTarget(statement, access),
         _ => new CatalogTarget(statement),

@@ -16,6 +16,13 @@ internal abstract class StatementOutputTarget(BatchOutputSpec output) : OutputTa
         return Summarize(rows, version);
     }
 
+    public override async Task<string[]> SummarizeEarlierAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        if (plan.WrittenRows is { } small) return Summarize(small.Changes.Inserted, version: null);
+        var (rows, _) = await publisher.Inputs.MeasureAsync(plan.Container(), plan.ResultFiles(run), ct);
+        return Summarize(rows, version: null);
+    }
+
     public long BytesOf(BatchPlan plan) => plan.FilesOf(plan.FinalInputs).Sum(file => file.Bytes);
 
     public async Task<FileChanges> WriteFilesAsync(BatchPublisher publisher, SmallWrite write, string rows, CancellationToken ct)
@@ -101,6 +108,12 @@ internal sealed class ChangeTarget(BatchOutputSpec output) : TableTarget(output,
     public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) =>
         (await publisher.Changes.PublishAsync(plan, run, ct)).ToSql();
 
+    public override async Task<string[]> SummarizeEarlierAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var changes = await publisher.Changes.ChangesAsync(plan, run, ct);
+        return new StatementResult(changes.Inserted, changes.Updated, changes.Deleted, Version: null).ToSql();
+    }
+
     // A file with one changed row is written again whole.
     public long BytesOf(BatchPlan plan) => plan.Tables.Sum(table => table.Files.Sum(file =>
         table.Dataset == Output.Dataset ? FileVersion.LengthOf(file.ETag) ?? file.Bytes : file.Bytes));
@@ -133,6 +146,9 @@ internal sealed class PartitionDeleteTarget(BatchOutputSpec output, PartitionDel
         if (delete.Changes.ChangesFiles()) await SuccessMarkers.WriteAsync(publisher.Store, Output.Dataset, ct);
         return result.ToSql();
     }
+
+    public override Task<string[]> SummarizeEarlierAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) =>
+        Task.FromResult((StatementResult.Nothing with { Deleted = delete.Changes.Deleted }).ToSql());
 }
 
 /// <summary>The table whose files an OPTIMIZE replaces.</summary>

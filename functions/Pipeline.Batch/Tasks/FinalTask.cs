@@ -20,10 +20,18 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         try
         {
             if (plan.Statement?.Returning is { } returned)
-                return await returned.ReplaceSummaryAsync(publisher, run, await RunStatementAsync(plan, run, first, ct), ct);
-            if (summary.Count > 0) return await RunStatementAsync(plan, run, first, ct);
-            outcome = await WriteResultAsync(plan, run, ct);
-            await plan.Target.CommitAsync(publisher, plan, run, ct);
+                return await returned.ReplaceSummaryAsync(publisher, run, await RunOnceAsync(), ct);
+            if (summary.Count > 0) return await RunOnceAsync();
+            try
+            {
+                outcome = await WriteResultAsync(plan, run, ct);
+                await plan.Target.CommitAsync(publisher, plan, run, ct);
+            }
+            catch (Exception) when (!commit.HasCommitted && !ct.IsCancellationRequested)
+            {
+                if (!await IsInFormerTableAsync(plan, run, ct)) throw;
+            }
+
             if (plan.Target is not ResultTarget) CommitTracker.MarkCommitted();
             if (plan.LeavesFiles) await RemoveAsync(JobFiles.Container, run.Folder, ct);
             return outcome;
@@ -35,6 +43,23 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
             ReadWarnings.Add([AfterCommit.Warning("job", e)]);
             return outcome with { IsUnfinished = true };
         }
+
+        async Task<BatchOutcome> RunOnceAsync()
+        {
+            try
+            {
+                return await RunStatementAsync(plan, run, first, ct);
+            }
+            catch (Exception) when (!commit.HasCommitted && !ct.IsCancellationRequested)
+            {
+                if (!await IsInFormerTableAsync(plan, run, ct)) throw;
+            }
+
+            var values = await plan.Target.SummarizeEarlierAsync(publisher, plan, run, ct);
+            var ended = await StatementSummary.WriteAsync(publisher.Datasets, plan, run, values, new TaskReport(), ct);
+            await RemoveRowsAsync(plan, run, ct);
+            return ended;
+        }
     }
 
     /// <summary>Deletes what a job that failed has written.</summary>
@@ -43,6 +68,23 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         await RemoveAsync(JobFiles.Container, run.Folder, ct);
         await RemoveAsync(JobFiles.Results, BatchFiles.Parts(run), ct);
         await plan.Target.AbandonAsync(publisher, run.JobId, mayStillRun: false, ct);
+    }
+
+    // Whatever has stopped an attempt is no failure if an earlier one has committed, and its table was then renamed or dropped.
+    private async Task<bool> IsInFormerTableAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        try
+        {
+            if (plan.TargetLog is not { } log || !await log.KeyOf(run).IsInFormerTableAsync(store, publisher.Datasets.Log, ct))
+                return false;
+        }
+        catch (StorageException e) when (e is DeltaException or DataPolicyException)
+        {
+            return false; // The attempt's own error says that the log cannot be read.
+        }
+
+        CommitTracker.MarkCommitted();
+        return true;
     }
 
     private async Task<TaskReport> RunQueryAsync(BatchPlan plan, JobRun run, CancellationToken ct) =>

@@ -45,7 +45,7 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
     public async Task<TableChange?> ChangeAsync(
         DeltaLog log, BatchPlan plan, JobRun run, IReadOnlyList<DeltaAdd> added, DeltaSnapshot? view, CancellationToken ct)
     {
-        var (id, stored, output) = ($"{run.JobId}~{run.Run}", ViewState.Of(view), plan.Output!);
+        var (id, stored, output) = (TargetLog.CommitIdOf(run), ViewState.Of(view), plan.Output!);
         if (stored?.Run == id) return null;
         if (stored?.Run != Previous || (stored is null && view is not null)) throw new WriteConflictException(output.Dataset);
         var state = State! with { Run = id, Version = (view?.Version ?? -1) + 1 };

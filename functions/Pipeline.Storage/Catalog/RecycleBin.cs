@@ -6,6 +6,11 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
+/// <summary>What a DROP has put into the <see cref="RecycleBin"/>.</summary>
+/// <param name="Dataset">Its name there.</param>
+/// <param name="Version">The version of a table; null for a view.</param>
+internal sealed record RetainedCopy(string Dataset, long? Version);
+
 /// <summary>A table or a view in the <see cref="RecycleBin"/>.</summary>
 /// <param name="Dataset">Its name there.</param>
 /// <param name="At">When it was dropped.</param>
@@ -50,8 +55,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     /// <param name="ct">Cancels the work.</param>
     /// <param name="isReplaced">Whether another table takes over its log, which keeps the versions of those before it.</param>
     /// <param name="statement">The DROP, which gets a copy of its own, so that it can discard that; null for a COMMIT.</param>
-    /// <returns>The version of a table that was copied, and what the user must be told.</returns>
-    public async Task<(long? Version, IReadOnlyList<string> Warnings)> RetainAsync(
+    /// <returns>The copy, if it has made one, and what the user must be told.</returns>
+    public async Task<(RetainedCopy? Copy, IReadOnlyList<string> Warnings)> RetainAsync(
         string name, CancellationToken ct, bool isReplaced = false, string? statement = null)
     {
         if (SchemaNames.IsTemporary(name) || Retention <= TimeSpan.Zero) return (null, []);
@@ -60,8 +65,9 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         if (!HasRoomFor(name)) return (null, [NameIsTooLong]);
         if (relation is StoredDefinition { View: var view })
         {
-            await CopyAsync(relation, await AddEntryAsync(name, JsonSerializer.Serialize(view), view.Creator?.Name, true, ct), "DROP", ct);
-            return (null, []);
+            var ofView = await AddEntryAsync(name, JsonSerializer.Serialize(view) + statement, view.Creator?.Name, true, ct);
+            await CopyAsync(relation, ofView, "DROP", ct);
+            return (new RetainedCopy(ofView, Version: null), []);
         }
 
         if (relation.Table is not { } table) return (null, [$"UNDROP cannot bring back '{name}', because it has no readable log."]);
@@ -73,7 +79,7 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         {
             var (own, first) = isReplaced ? await TableReplacement.OwnVersionsAsync(datasets.Log, table, ct) : (table, 0);
             await CopyAsync(Relation.Of(own), copy, "DROP", ct, first);
-            return (table.Version, warnings);
+            return (new RetainedCopy(copy, table.Version), warnings);
         }
         catch (ObjectNotFoundException)
         {
@@ -83,9 +89,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         }
     }
 
-    /// <summary>Deletes the copy of a version that was not dropped after all.</summary>
-    public Task DiscardAsync(string name, string tableId, long version, string? statement, CancellationToken ct) =>
-        DeleteAsync(NameOf(name, VersionOf(tableId, version, statement)), ct);
+    /// <summary>Deletes the copy of what was not dropped after all.</summary>
+    public Task DiscardAsync(RetainedCopy copy, CancellationToken ct) => DeleteAsync(copy.Dataset, ct);
 
     /// <summary>The table or the view that was last dropped under a name, in any case; null if none is retained.</summary>
     public async Task<DroppedEntry?> FindAsync(string name, bool isView, CancellationToken ct)
@@ -102,12 +107,12 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
 
     /// <summary>Gives a dropped table or view a name again.</summary>
     /// <exception cref="StorageException">The name is taken, or the entry is gone.</exception>
-    public async Task RestoreAsync(string dropped, string name, CancellationToken ct)
+    public async Task RestoreAsync(string dropped, string name, IdempotencyKey? key, CancellationToken ct)
     {
         var relation = await datasets.Relations.FindAsync(dropped, ct);
         if (await ReadEntryAsync(dropped, ct) is { Grantees: { } grantees } && await datasets.Log.FindAsync(name, ct) is null)
             ReadWarnings.Add(await datasets.Access.BeforeUndropAsync(name, grantees, ct));
-        if (relation is { Table: not null } or StoredDefinition) await CopyAsync(relation, name, "UNDROP", ct);
+        if (relation is { Table: not null } or StoredDefinition) await CopyAsync(relation, name, "UNDROP", ct, key: key);
         else if (await datasets.Relations.FindAsync(name, ct) is var now and not StoredDefinition && !TableCopy.IsOf(now.Table, dropped))
             throw new DatasetNotFoundException($"'{name}' has just been purged.");
         CommitTracker.MarkCommitted();
@@ -177,7 +182,8 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         return dataset;
     }
 
-    private async Task CopyAsync(Relation source, string target, string operation, CancellationToken ct, long firstVersion = 0)
+    private async Task CopyAsync(
+        Relation source, string target, string operation, CancellationToken ct, long firstVersion = 0, IdempotencyKey? key = null)
     {
         RunAsApp(source.Name, target);
         // The marks of earlier copies stay in a log, so each has its own.
@@ -193,8 +199,13 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
         if (source.Table is { } table)
         {
             var deferred = Contains(target) ? table : null;
-            await new TableCopy(datasets, table, target, run) { Operation = operation, FirstVersion = firstVersion, Deferred = deferred }
-                .CopyAsync(ct);
+            await new TableCopy(datasets, table, target, run)
+            {
+                Operation = operation,
+                FirstVersion = firstVersion,
+                Deferred = deferred,
+                Key = key,
+            }.CopyAsync(ct);
         }
         else if (!await ViewFiles.TryWriteAsync(_store, target, source.View!, replaces: false, ct))
         {

@@ -28,6 +28,9 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     /// <summary>A committed version whose files are pinned instead of copied, where that is possible; null to copy all.</summary>
     public DeltaSnapshot? Deferred { get; init; }
 
+    /// <summary>Identifies the commit of <see cref="CopyAsync(CancellationToken)"/>; null if the name is used only once.</summary>
+    public IdempotencyKey? Key { get; init; }
+
     public LogCopy Log => new(datasets.Log, table, name, run) { FirstVersion = FirstVersion };
 
     /// <summary>The action by which <see cref="IsOf"/> knows a run's copy of a version.</summary>
@@ -62,11 +65,12 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     {
         // If anybody uses the name from now on, the commit finds its entry taken.
         var start = await DeltaLogListing.StartAsync(_store, name, ct);
+        if (Key is not null) await Key.EnsureIsNewAsync(_store, datasets.Log, start, ct);
         await CopyFilesAsync(ct);
         await CopyCountersAsync(ct);
         await CopySettingsAsync(ct);
         await IndexAsync(ct);
-        var info = datasets.Log.InfoOf(table, Operation) with { UserName = (await AccessContext.FindUserAsync(ct))?.Name };
+        var info = datasets.Log.InfoOf(table, Operation, Key?.Id) with { UserName = (await AccessContext.FindUserAsync(ct))?.Name };
         List<DeltaAction> created = [.. Log.Latest(), MarkOf(run, table.Version)];
         var copy = await datasets.Names.CreateAsync(name, async () =>
         {

@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace Pipeline.Storage;
 
 /// <summary>
@@ -9,8 +6,6 @@ namespace Pipeline.Storage;
 /// </summary>
 internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, TableCommitter tables)
 {
-    private const int PrefixLength = 8;
-
     /// <summary>Checks that nothing would be lost.</summary>
     /// <exception cref="StorageException">The table cannot be renamed, or the name is taken.</exception>
     public async Task CheckAsync(DeltaSnapshot table, string name, CancellationToken ct)
@@ -45,7 +40,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             return earlier.Version;
         }
 
-        var id = resumed?.Id ?? PrefixOf(run) + TransactionScope.NewId()[PrefixLength..];
+        var id = resumed?.Id ?? PrefixOf(run) + TransactionScope.NewId()[IdempotencyKey.DigestLength..];
         try
         {
             var table = await datasets.Log.FindAsync(dataset, ct);
@@ -68,7 +63,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     }
 
     // Each attempt that starts over has a transaction of its own, so that a late cleanup cannot delete the copies of the next.
-    private static string PrefixOf(string run) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(run)))[..PrefixLength];
+    private static string PrefixOf(string run) => IdempotencyKey.DigestOf(run);
 
     // Returns the transaction that this attempt can continue; null for none.
     private async Task<TransactionRecord?> EndEarlierAttemptsAsync(string run, CancellationToken ct)

@@ -10,10 +10,11 @@ internal sealed class DeltaLogWriter(IObjectStore store)
 {
     private const string Container = DatasetFolders.Container;
 
-    private static readonly byte[] s_placeholder = Erased(new DeltaCommitInfo { EngineInfo = "Pipeline" });
+    private static readonly string s_noDigest = new('0', IdempotencyKey.DigestLength);
+    private static readonly int s_placeholderLength = Placeholder(s_noDigest).Length;
 
     /// <summary>Whether an entry of a deleted table has been emptied. No commit that names a file or a column is so short.</summary>
-    public static bool IsPlaceholder(ObjectInfo entry) => entry.Length == s_placeholder.Length;
+    public static bool IsPlaceholder(ObjectInfo entry) => entry.Length == s_placeholderLength;
 
     /// <summary>Creates an entry; null if another writer has done that.</summary>
     public async Task<ObjectInfo?> TryAppendAsync(string dataset, long entry, byte[] lines, CancellationToken ct)
@@ -78,9 +79,28 @@ internal sealed class DeltaLogWriter(IObjectStore store)
         await TryWriteAsync(commit.Path, Erased(info), WriteCondition.IfMatch(commit.ETag), ct);
     }
 
-    /// <summary>Takes all out of an entry of a deleted table. Returns false if it has changed since it was listed.</summary>
-    public async Task<bool> TryEmptyAsync(ObjectInfo entry, CancellationToken ct) =>
-        await TryWriteAsync(entry.Path, s_placeholder, WriteCondition.IfMatch(entry.ETag), ct) is not null;
+    /// <summary>Leaves only its digest in an entry of a deleted table. Returns false if it has changed since it was listed.</summary>
+    public async Task<bool> TryEmptyAsync(ObjectInfo entry, CancellationToken ct)
+    {
+        var placeholder = Placeholder(await DigestOfAsync(entry.Path, ct) ?? s_noDigest);
+        return await TryWriteAsync(entry.Path, placeholder, WriteCondition.IfMatch(entry.ETag), ct) is not null;
+    }
+
+    /// <summary>The <see cref="IdempotencyKey.DigestOf">digest</see> of an entry; null if it is gone, corrupt or has no id.</summary>
+    public async Task<string?> DigestOfAsync(string path, CancellationToken ct)
+    {
+        if (await store.TryReadAllAsync(Container, path, ct) is not { } lines) return null;
+        try
+        {
+            // Pipeline's entries begin with their commitInfo.
+            var first = lines.AsSpan(0, Array.IndexOf(lines, (byte)'\n') is >= 0 and var end ? end : lines.Length);
+            return DeltaAction.Parse(first).CommitInfo?.TxnId is { } id ? IdempotencyKey.DigestOf(id) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Deletes a file of a log. The caller has made sure that no writer depends on its being there.</summary>
     public Task DeleteAsync(string path, CancellationToken ct) => store.DeleteAsync(Container, path, ct);
@@ -101,6 +121,8 @@ internal sealed class DeltaLogWriter(IObjectStore store)
             PortableFile.Delete(file.FullName);
         DurableFolder.RemoveEmpty(log.FullName, upTo: Path.GetDirectoryName(folder)!);
     }
+
+    private static byte[] Placeholder(string digest) => Erased(new DeltaCommitInfo { EngineInfo = "Pipeline", TxnId = digest });
 
     private static byte[] Erased(DeltaCommitInfo info) =>
         DeltaAction.Write([new() { CommitInfo = info }, new() { Protocol = DeltaProtocol.Requiring(DeltaProtocol.Erased) }]);

@@ -104,6 +104,9 @@ internal sealed record TableChange(string Operation)
     /// <summary>The commit's <c>txnId</c>, by which a retry finds that it is done; null for a random one.</summary>
     public string? Id { get; init; }
 
+    /// <summary>For a change that any table of the name would take, what keeps it from being made in two of them.</summary>
+    public IdempotencyKey? Key { get; init; }
+
     /// <summary>Whether every file of the table is checked against the schema, and not only those that the change affects.</summary>
     public bool Repairs { get; init; }
 

@@ -404,6 +404,7 @@ public sealed class TableCommitter(
         var isView = actions.Exists(action => ViewIndex.IsView(action.MetaData));
         if (isView && !ViewIndex.IsView(before?.Metadata)) await index.AddViewAsync(dataset, ct);
         var start = before is null ? (await relations.ProbeAsync(dataset, ct)).LogStart : null;
+        if (change.Key is { } key) await key.EnsureIsNewAsync(store, listing.Log, before?.Layout.FirstEntry ?? start ?? long.MaxValue, ct);
         if (before is not null) return await CommitAsync();
         return await relations.Names.CreateAsync<DeltaSnapshot?>(dataset, isView ? CommitAsync : CommitAndMarkAsync, ct);
 

@@ -120,15 +120,15 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     /// <returns>The mark; null where another writer was quicker.</returns>
     public Task<DeltaSnapshot?> MarkAsync(
         string dataset, DeltaSnapshot? before, DeletionScope scope, CancellationToken ct, string? statement = null) =>
-        _log.TryCommitAsync(dataset, before, "DELETE", ActionsAfter(before, scope, statement), ct);
+        _log.TryCommitAsync(dataset, before, "DELETE", ActionsAfter(before, scope, statement), ct, id: statement);
 
-    /// <summary>Whether a DROP has deleted the table that a name has had. If the log has gone too, that is assumed.</summary>
-    public async Task<bool> WasDroppedByAsync(string dataset, string statement, CancellationToken ct)
+    /// <summary>Whether a DROP has deleted what a name has had; null if the name has no log that would tell.</summary>
+    public async Task<bool?> WasDroppedByAsync(string dataset, string statement, CancellationToken ct)
     {
         var head = await _log.FindHeadAsync(dataset, ct);
         if (StatementOf(head?.Metadata) == statement) return true;
         var start = await DeltaLogListing.StartAsync(store, dataset, ct);
-        if (start == 0) return head is null;
+        if (start == 0) return head is null ? null : false;
         var lastMark = await _log.ReadActionsAsync(dataset, DeltaPath.Commit(dataset, start - 1), ct);
         return lastMark?.Exists(action => StatementOf(action.MetaData) == statement) == true;
     }

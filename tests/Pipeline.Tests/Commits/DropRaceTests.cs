@@ -30,6 +30,24 @@ public sealed class DropRaceTests(SharedCluster shared) : IClassFixture<SharedCl
     }
 
     [Theory]
+    [InlineData("moved", "alter view moved rename to elsewhere")]
+    [InlineData("gone", "drop view gone purge")]
+    public async Task Drop_OfAViewThatAnotherStatementOvertakes_IsAConflict(string view, string other)
+    {
+        var sql = new ClusterSession(_cluster);
+        await sql.RunAsync($"create view {view} as select 1 n");
+        using var held = _cluster.Storage.Hold(request => request.Method == "PUT" && request.Path == DeltaPath.Commit(view, 0));
+        var dropping = new ClusterSession(_cluster).TryAsync($"drop view {view}");
+        Assert.Same(held.Sent, await Task.WhenAny(held.Sent, dropping));
+
+        await sql.RunAsync(other);
+        held.Release();
+
+        Assert.Equal(ErrorCodes.WriteConflict, (await dropping as Reply.Failed)?.Code);
+        await sql.FailAsync($"undrop view {view}");
+    }
+
+    [Theory]
     [InlineData("early", "DELETE", "[.]parquet$")]
     [InlineData("late", "PUT", "/_start-")]
     public async Task Drop_WhoseHostIsKilledAfterItsMark_Succeeds(string table, string method, string path)

@@ -70,7 +70,6 @@ public sealed class RandomHistoryTests
         var workloads = Enumerable.Range(0, random.Next(2, 4)).Select(_ => Draw(history, random)).ToList();
         var kills = random.Next(5) == 0;
         var fails = random.Next(4) == 0;
-        history.MayRepeatActivities = kills || fails;
         cluster.Storage.Faults = new StorageFaults(Delayed: 0.05, Failed: fails ? 0.01 : 0, Repeated: 0.03);
         history.Note($"A round with {cluster.Storage.Faults}");
 

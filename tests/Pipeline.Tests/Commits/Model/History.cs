@@ -30,9 +30,6 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
 
     public Names Names { get; private set; } = null!;
 
-    /// <summary>Whether a job may fail after its commit, because its activity is repeated when its table has gone.</summary>
-    public bool MayRepeatActivities { get; set; }
-
     private IEnumerable<Step> UncheckedSteps => _unchecked.SelectMany(one => one.Statements).Select(statement => statement.Step);
 
     public static async Task<History> StartAsync(TestCluster cluster, string title)
@@ -96,7 +93,6 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     {
         await cluster.SettleAsync();
         foreach (var blob in UncheckedSteps.OfType<BlobStep>()) await LoadAsync(blob);
-        MayRepeatActivities = false;
         Explain();
         foreach (var name in Names.All)
         {
@@ -165,7 +161,6 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
         var reply = await send();
         var end = Interlocked.Increment(ref _events);
         Note($"{start}-{end} {sql}: {reply}");
-        if (MayRepeatActivities && reply is Reply.Failed failed && sql != "commit") reply = new Reply.Unknown(failed.Message);
         return new Call(start, reply is Reply.Unknown ? long.MaxValue : end, reply);
     }
 
