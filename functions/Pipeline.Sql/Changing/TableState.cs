@@ -62,6 +62,9 @@ internal sealed class TableState
     /// <summary>The state's column that counts the copies of a row without a key.</summary>
     public string Copies => _copies;
 
+    /// <summary>The condition on all states of a key that its additions and retractions do not cancel out.</summary>
+    public string IsPresent => HasCopies ? $"sum({_copies}) IS DISTINCT FROM 0" : "true";
+
     /// <summary>The current rows of a source, under the names of the state's columns.</summary>
     public CurrentRows CurrentRowsOf(int source)
     {

@@ -66,7 +66,8 @@ internal sealed class WindowState : IDisposable
         _appends = [.. plan.Partials.Select(sql => session.Prepare(Append($"({sql})", "0", StatementValues.Fourth)))];
         _scratch = new ScratchTable(session, WindowSql.State);
         _forget = session.Prepare($"DELETE FROM {WindowSql.State} WHERE {_sql.LastCompleteAt} <= {StatementValues.First}");
-        _countKeys = session.Prepare($"SELECT count(*) FROM (SELECT DISTINCT {string.Join(", ", _plan.Keys.Append(_plan.Pane))} FROM {_sql.Open})");
+        var (keys, isPresent) = (string.Join(", ", _plan.Keys.Append(_plan.Pane)), _plan.Table?.IsPresent ?? "true");
+        _countKeys = session.Prepare($"SELECT count(*) FROM (SELECT 1 FROM {_sql.Open} GROUP BY {keys} HAVING {isPresent})");
         _shuffled = new ShuffleReader(session, _plan, window, _sql,
             rows => Append(rows, $"CAST({StatementValues.Fourth} AS INTEGER)", WindowSql.Horizon, ShuffleReader.Offset));
         _delta = session.PrepareExact($"SELECT {_columns} FROM {WindowSql.State} WHERE {WindowSql.Batch} > {StatementValues.First}", Columns, deltaFile);

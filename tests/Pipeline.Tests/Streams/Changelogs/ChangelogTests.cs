@@ -128,8 +128,7 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
             for (var i = 0; i < 2_000; i++)
                 _app.Hubs.Append("events", i % 2, $$"""{"k": "{{i % 500}}", "n": {{round}}, "t": 1767600000}""");
             await _app.RunAsync("flush");
-            // Replaced rows count until the state is next merged.
-            Assert.InRange((await _app.StateAsync("worth")).Keys, 1_000, 3_000);
+            Assert.Equal(1_000, (await _app.StateAsync("worth")).Keys);
         }
 
         Assert.Equal("500:2200:2200", await _app.RunAsync("select count(*), min(worth), max(worth) from worth"));

@@ -57,8 +57,6 @@ public sealed class StreamSampleTests : IAsyncLifetime
     [InlineData("traffic", "traffic.sql", "readings.sql", "readings", 24)]
     public async Task State_AfterTenTimesTheEvents_IsNoLarger(string sample, string script, string generator, string hub, int hours)
     {
-        // Replaced rows of a join count until its state is next merged.
-        const int ReplacedRows = 100;
         await _app.RunAsync(Repository.Read($"samples/{sample}/{script}").TrimEnd().TrimEnd(';').Split(';'));
         var streams = (await _app.Cluster.AnyHost().Get<StreamService>().ListAsync(default)).Streams.Select(stream => stream.Name).ToList();
         using var duck = new DuckDb();
@@ -76,7 +74,7 @@ public sealed class StreamSampleTests : IAsyncLifetime
         foreach (var stream in streams)
         {
             var keys = (await _app.StateAsync(stream)).Keys;
-            Assert.True(keys <= first[stream] + ReplacedRows, $"{stream} has grown from {first[stream]} to {keys} keys.");
+            Assert.True(keys <= first[stream], $"{stream} has grown from {first[stream]} to {keys} keys.");
         }
     }
 
