@@ -194,12 +194,19 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
             return "its query has changed";
         foreach (var lookup in InlinedQuery.Of(view, parts).Tables.Values.Where(table => !parts.ContainsKey(table)))
         {
-            var table = ConnectedName.Is(lookup) ? null : await datasets.Log.FindAsync(lookup, ct);
-            if (table?.CommittedAt > parts[view].Stream!.CreatedAt) return $"its lookup table '{lookup}' has changed";
+            if (await LastChangeOfAsync(lookup, ct) > parts[view].Stream!.CreatedAt) return $"its lookup table '{lookup}' has changed";
         }
 
         return null;
     }
+
+    private async Task<DateTimeOffset?> LastChangeOfAsync(string name, CancellationToken ct) =>
+        await datasets.Relations.FindAsync(name, ct) switch
+        {
+            { Table: { } table } => table.CommittedAt,
+            PlainFolder => (await datasets.FindAsync(name, ct)).Files.Max(file => (DateTimeOffset?)file.Object.LastModified),
+            _ => null,
+        };
 
     // Null if that would not give the views' rows.
     private async Task<StreamQuery?> TryInlineAsync(string name, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)

@@ -2,6 +2,7 @@ using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Streams.Changelogs;
 
@@ -231,6 +232,30 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         await _app.RunAsync("update rates set rate = 5");
 
         await AssertIsRejectedAsync($"create materialized view late {Total}", "its lookup table 'rates' has changed");
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task View_ThatMustRecomputeTheOneBelow_IsRejectedOnceItsLookupFolderHasANewFile()
+    {
+        await AddRatesAsync("first");
+        await _app.RunAsync(Source(), "create materialized view paid with (state.ttl = '1h') as "
+            + "select ticks.k, sum(n * rate) as n from ticks join rates on ticks.k = rates.k group by ticks.k");
+
+        await AddRatesAsync("second");
+
+        await AssertIsRejectedAsync(
+            "create materialized view total with (state.ttl = '1h') as select k, sum(n) as n from paid group by k", "'rates' has changed");
+
+        async Task AddRatesAsync(string name)
+        {
+            using var folder = TaskFolder.Create();
+            using var duck = new DuckDb();
+            duck.Run($"copy (select '{name}' as k, 2 as rate) to '{folder.File("rates.parquet")}'");
+            await using var file = File.OpenRead(folder.File("rates.parquet"));
+            var blobs = _app.Cluster.Storage.Objects;
+            await blobs.WriteAsync(DatasetFolders.Container, $"rates/{name}.parquet", file, WriteCondition.None, default);
+        }
     }
 
     [Fact]
