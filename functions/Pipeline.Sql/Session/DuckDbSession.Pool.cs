@@ -154,6 +154,12 @@ public sealed partial class DuckDbSession
 
     private void Release()
     {
+        if (_shared is not null)
+        {
+            LeaveShared();
+            return;
+        }
+
         if (_pooled is null)
         {
             _database?.Dispose();

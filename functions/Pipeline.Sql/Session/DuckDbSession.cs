@@ -15,6 +15,10 @@ namespace Pipeline.Sql;
 /// </remarks>
 public sealed partial class DuckDbSession : IDisposable
 {
+    /// <inheritdoc cref="PlanWithoutStatistics" path="/summary"/>
+    internal const string WithoutStatistics =
+        "SET disabled_optimizers = 'statistics_propagation,compressed_materialization,row_group_pruner'";
+
     private static readonly string[] s_definitions = ["CREATE", "DROP", "ALTER"];
 
     private DuckDbSessionOptions _options;
@@ -22,6 +26,7 @@ public sealed partial class DuckDbSession : IDisposable
     private readonly List<string> _readable = [];
     private readonly List<(string Name, string Sql)> _queries = [];
     private StatementValues? _values;
+    private int _catalogChanges;
     private bool _disposed;
 
     private DuckDbSession(DuckDbSessionOptions options, TimeProvider time)
@@ -168,6 +173,7 @@ public sealed partial class DuckDbSession : IDisposable
     internal void Guard(string sql)
     {
         Connect();
+        if (_shared is not null) return;
         // What these define is the same for every session.
         var isReusable = _isReusable;
         GuardJson(sql);
@@ -207,7 +213,7 @@ public sealed partial class DuckDbSession : IDisposable
         try
         {
             command.ExecuteNonQuery();
-            if (s_definitions.Any(word => sql.StartsWith(word, StringComparison.Ordinal))) CatalogChanges++;
+            if (s_definitions.Any(word => sql.StartsWith(word, StringComparison.Ordinal))) _catalogChanges++;
         }
         catch (DuckDBException e)
         {
@@ -219,25 +225,20 @@ public sealed partial class DuckDbSession : IDisposable
     /// Keeps plans from relying on what tables held when they were made: a prepared statement's plan would be wrong once its tables hold
     /// other values (a group that the statistics ruled out, say).
     /// </summary>
-    internal void PlanWithoutStatistics() => Execute("SET disabled_optimizers = 'statistics_propagation,compressed_materialization,row_group_pruner'");
+    internal void PlanWithoutStatistics() => Execute(WithoutStatistics);
 
     /// <summary>Plans a statement of our own that will run often, with <see cref="StatementValues"/>; if it reads tables, after <see cref="PlanWithoutStatistics"/>.</summary>
     internal PreparedSql Prepare(string sql)
     {
-        if (_values is null)
-        {
-            _values = new StatementValues(Native);
-            CatalogChanges++;
-        }
-
+        _values ??= new StatementValues(this);
         return new(this, sql, _values);
     }
 
     /// <summary>How often tables, views or functions were made, changed or dropped.</summary>
-    internal int CatalogChanges { get; private set; }
+    internal int CatalogChanges => _catalogChanges + (_shared?.Functions ?? 0);
 
     /// <summary>Records that a prepared statement has made or dropped a table.</summary>
-    internal void NoteCatalogChange() => CatalogChanges++;
+    internal void NoteCatalogChange() => _catalogChanges++;
 
     /// <summary>The memory that a statement may use, in bytes.</summary>
     internal long MemoryLimit => _options.MemoryLimitBytes;

@@ -22,33 +22,35 @@ internal sealed unsafe class StatementValues
     private readonly long[] _values = GC.AllocateArray<long>(s_calls.Length, pinned: true);
 
     /// <summary>Makes the functions of a session, which must keep this.</summary>
-    public StatementValues(DuckDBNativeConnection connection)
+    public StatementValues(DuckDbSession session)
     {
-        using var type = NativeMethods.LogicalType.DuckDBCreateLogicalType(DuckDBType.BigInt);
-        for (var i = 0; i < s_calls.Length; i++)
-        {
-            var function = NativeMethods.ScalarFunction.DuckDBCreateScalarFunction();
-            try
-            {
-                NativeMethods.ScalarFunction.DuckDBScalarFunctionSetName(function, s_calls[i][..^2]);
-                NativeMethods.ScalarFunction.DuckDBScalarFunctionSetReturnType(function, type);
-                NativeMethods.ScalarFunction.DuckDBScalarFunctionSetVolatile(function);
-                NativeMethods.ScalarFunction.DuckDBScalarFunctionSetExtraInfo(function, Marshal.UnsafeAddrOfPinnedArrayElement(_values, i), &Nothing);
-                NativeMethods.ScalarFunction.DuckDBScalarFunctionSetFunction(function, &Fill);
-                if (NativeMethods.ScalarFunction.DuckDBRegisterScalarFunction(connection, function) != DuckDBState.Success)
-                {
-                    throw new InvalidOperationException("DuckDB rejected the function that supplies statement values.");
-                }
-            }
-            finally
-            {
-                NativeMethods.ScalarFunction.DuckDBDestroyScalarFunction(ref function);
-            }
-        }
+        foreach (var (index, call) in s_calls.Index())
+            session.AddNativeFunction(call[..^2], isTable: false, name => Register(session.Native, name, index));
     }
 
     /// <summary>Sets the first of them for the next run.</summary>
     public void Set(ReadOnlySpan<long> values) => values.CopyTo(_values);
+
+    private void Register(DuckDBNativeConnection connection, string name, int index)
+    {
+        using var type = NativeMethods.LogicalType.DuckDBCreateLogicalType(DuckDBType.BigInt);
+        var function = NativeMethods.ScalarFunction.DuckDBCreateScalarFunction();
+        try
+        {
+            NativeMethods.ScalarFunction.DuckDBScalarFunctionSetName(function, name);
+            NativeMethods.ScalarFunction.DuckDBScalarFunctionSetReturnType(function, type);
+            NativeMethods.ScalarFunction.DuckDBScalarFunctionSetVolatile(function);
+            NativeMethods.ScalarFunction.DuckDBScalarFunctionSetExtraInfo(
+                function, Marshal.UnsafeAddrOfPinnedArrayElement(_values, index), &Nothing);
+            NativeMethods.ScalarFunction.DuckDBScalarFunctionSetFunction(function, &Fill);
+            if (NativeMethods.ScalarFunction.DuckDBRegisterScalarFunction(connection, function) != DuckDBState.Success)
+                throw new InvalidOperationException("DuckDB rejected the function that supplies statement values.");
+        }
+        finally
+        {
+            NativeMethods.ScalarFunction.DuckDBDestroyScalarFunction(ref function);
+        }
+    }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static void Nothing(IntPtr value)

@@ -40,20 +40,10 @@ internal sealed unsafe class EventScan : IDisposable
         var scan = new EventScan(columns);
         var casts = columns.Where(column => column.JsonType is not null)
             .Select(column => $"{column.JsonType!.FromString(SqlText.Name(column.Name))} AS {SqlText.Name(column.Name)}").ToList();
-        var function = NativeMethods.TableFunction.DuckDBCreateTableFunction();
         try
         {
-            NativeMethods.TableFunction.DuckDBTableFunctionSetName(function, casts.Count == 0 ? name : $"{name}_strings");
-            NativeMethods.TableFunction.DuckDBTableFunctionSetExtraInfo(function, GCHandle.ToIntPtr(scan._self), &Nothing);
-            NativeMethods.TableFunction.DuckDBTableFunctionSetBind(function, &Bind);
-            NativeMethods.TableFunction.DuckDBTableFunctionSetInit(function, &Init);
-            NativeMethods.TableFunction.DuckDBTableFunctionSetFunction(function, &Read);
-            NativeMethods.TableFunction.DuckDBTableFunctionSupportsProjectionPushdown(function, true);
-            if (NativeMethods.TableFunction.DuckDBRegisterTableFunction(session.Native, function) != DuckDBState.Success)
-            {
-                throw new InvalidOperationException("Could not register the event table with DuckDB.");
-            }
-
+            var native = casts.Count == 0 ? name : $"{name}_strings";
+            session.AddNativeFunction(native, isTable: true, own => scan.Register(session.Native, own));
             if (casts.Count > 0)
                 session.Execute($"CREATE MACRO {name}() AS TABLE SELECT * REPLACE ({string.Join(", ", casts)}) FROM {name}_strings()");
             return scan;
@@ -62,10 +52,6 @@ internal sealed unsafe class EventScan : IDisposable
         {
             scan.Dispose();
             throw;
-        }
-        finally
-        {
-            NativeMethods.TableFunction.DuckDBDestroyTableFunction(ref function);
         }
     }
 
@@ -78,6 +64,26 @@ internal sealed unsafe class EventScan : IDisposable
     public void Dispose()
     {
         if (_self.IsAllocated) _self.Free();
+    }
+
+    private void Register(DuckDBNativeConnection connection, string name)
+    {
+        var function = NativeMethods.TableFunction.DuckDBCreateTableFunction();
+        try
+        {
+            NativeMethods.TableFunction.DuckDBTableFunctionSetName(function, name);
+            NativeMethods.TableFunction.DuckDBTableFunctionSetExtraInfo(function, GCHandle.ToIntPtr(_self), &Nothing);
+            NativeMethods.TableFunction.DuckDBTableFunctionSetBind(function, &Bind);
+            NativeMethods.TableFunction.DuckDBTableFunctionSetInit(function, &Init);
+            NativeMethods.TableFunction.DuckDBTableFunctionSetFunction(function, &Read);
+            NativeMethods.TableFunction.DuckDBTableFunctionSupportsProjectionPushdown(function, true);
+            if (NativeMethods.TableFunction.DuckDBRegisterTableFunction(connection, function) != DuckDBState.Success)
+                throw new InvalidOperationException("Could not register the event table with DuckDB.");
+        }
+        finally
+        {
+            NativeMethods.TableFunction.DuckDBDestroyTableFunction(ref function);
+        }
     }
 
     private static EventScan From(IntPtr handle) => (EventScan)GCHandle.FromIntPtr(handle).Target!;

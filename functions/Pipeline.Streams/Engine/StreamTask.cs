@@ -42,7 +42,8 @@ public sealed class StreamTask : IDisposable
         _context = new OperatorContext(session, query, options);
         var columns = query.Source.AllColumns;
         _timeColumns = [.. query.Sources.Select((source, i) => IndexOf(source.AllColumns, query.TimeColumnOf(i)))];
-        session.PlanWithoutStatistics();
+        var isShared = session.IsConfined;
+        if (!isShared) session.PlanWithoutStatistics();
         foreach (var (source, scan) in query.Sources.Zip(_context.Scans))
         {
             _scans.Add(EventScan.Register(session, scan, source.AllColumns));
@@ -61,7 +62,8 @@ public sealed class StreamTask : IDisposable
             session.Execute($"CREATE TABLE {EventDeduplicator.Table} AS {SqlText.EmptySelect(EventDeduplicator.Columns)}");
         }
 
-        session.Confine([.. options.OtherFolders.Prepend(options.Folder).Select(f => Path.TrimEndingDirectorySeparator(Path.GetFullPath(f)) + Path.DirectorySeparatorChar)]);
+        var folders = options.OtherFolders.Prepend(options.Folder).Select(one => Path.TrimEndingDirectorySeparator(Path.GetFullPath(one)));
+        if (!isShared) session.Confine([.. folders.Select(folder => folder + Path.DirectorySeparatorChar)]);
         _operator = StreamOperator.Create(_context);
         _files = _operator.OpenFiles(_deduplicator);
     }
@@ -129,9 +131,9 @@ public sealed class StreamTask : IDisposable
     }
 
     /// <inheritdoc cref="OpenAsync" path="/summary|/exception"/>
-    internal static StreamTask Open(StreamQuery query, StreamTaskOptions options)
+    internal static StreamTask Open(StreamQuery query, StreamTaskOptions options, SharedDatabase? shared = null)
     {
-        var session = DuckDbSession.Open(new DuckDbSessionOptions
+        var session = shared is not null ? DuckDbSession.Open(shared) : DuckDbSession.Open(new DuckDbSessionOptions
         {
             MemoryLimitBytes = options.MemoryLimitBytes,
             TempDirectory = options.Folder,

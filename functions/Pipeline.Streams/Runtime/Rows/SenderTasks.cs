@@ -9,10 +9,17 @@ internal sealed record SenderTask(StreamTask Task, TaskFolder Folder) : IDisposa
 {
     public long ReturnedAt { get; set; }
 
+    /// <summary>When it last got a large batch.</summary>
+    public long BusyAt { get; set; }
+
+    /// <summary>Leaves the <see cref="SenderDatabase"/>; null if it has a database of its own.</summary>
+    public Action? LeaveShared { get; init; }
+
     public void Dispose()
     {
         Task.Dispose();
         Folder.Dispose();
+        LeaveShared?.Invoke();
     }
 }
 
@@ -20,19 +27,22 @@ internal sealed record SenderTask(StreamTask Task, TaskFolder Folder) : IDisposa
 internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
 {
     private static readonly TimeSpan s_spareTimeout = TimeSpan.FromSeconds(10);
+    private static readonly StreamTaskOptions s_options = new() { Folder = "", IsPartial = true, OnlySends = true };
 
     private readonly ConditionalWeakTable<ActiveStream, Pool> _pools = [];
+    private readonly SenderDatabase _shared = new(memory);
 
     /// <summary>The pool of a stream. The caller must leave it.</summary>
-    public Pool Join(ActiveStream stream) => _pools.GetValue(stream, own => new Pool(own.Query, memory, time)).Join();
+    public Pool Join(ActiveStream stream) => _pools.GetValue(stream, own => new Pool(own.Query, _shared, memory, time)).Join();
 
     /// <summary>The engines of one version of a stream.</summary>
     [SuppressMessage("Design", "CA1001", Justification = "Its semaphore has no wait handle, and partitions may join it again.")]
-    internal sealed class Pool(StreamQuery query, MemoryBudget memory, TimeProvider time)
+    internal sealed class Pool(StreamQuery query, SenderDatabase shared, MemoryBudget memory, TimeProvider time)
     {
         // A turn is the right to take an idle engine, or to open one if there is none.
         private readonly SemaphoreSlim _turns = new(1);
         private readonly List<SenderTask> _idle = [];
+        private readonly bool _canShare = SenderDatabase.CanRun(query);
         private int _members;
 
         public Pool Join()
@@ -41,9 +51,20 @@ internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
             return this;
         }
 
-        /// <summary>An idle engine, or a new one after a timeout.</summary>
-        public async Task<SenderTask> BorrowAsync(TimeSpan timeout, CancellationToken ct) =>
-            (await _turns.WaitAsync(timeout, ct) ? TakeIdle() : null) ?? Open();
+        /// <summary>An idle engine, or a new one after a timeout. One for a large batch has a database of its own.</summary>
+        public async Task<SenderTask> BorrowAsync(bool isLarge, TimeSpan timeout, CancellationToken ct)
+        {
+            var task = await _turns.WaitAsync(timeout, ct) ? TakeIdle() : null;
+            if (task is not null && !Suits(task, isLarge))
+            {
+                task.Dispose();
+                task = null;
+            }
+
+            task ??= _canShare && !isLarge ? shared.Open(query, s_options) : Open();
+            if (isLarge) task.BusyAt = time.GetTimestamp();
+            return task;
+        }
 
         /// <summary>Takes back an engine without rows.</summary>
         public void Return(SenderTask task)
@@ -84,6 +105,9 @@ internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
             }
         }
 
+        private bool Suits(SenderTask task, bool isLarge) => task.LeaveShared is not null
+            ? !isLarge : isLarge || !_canShare || time.GetElapsedTime(task.BusyAt) < s_spareTimeout;
+
         private SenderTask? TakeIdle()
         {
             lock (_idle)
@@ -99,8 +123,8 @@ internal sealed class SenderTasks(MemoryBudget memory, TimeProvider time)
             var folder = TaskFolder.Create();
             try
             {
-                var options = new StreamTaskOptions { Folder = folder.Path, IsPartial = true, MemoryLimitBytes = memory.Limit() };
-                return new SenderTask(StreamTask.Open(query, options with { OnlySends = true }), folder);
+                var options = s_options with { Folder = folder.Path, MemoryLimitBytes = memory.Limit() };
+                return new SenderTask(StreamTask.Open(query, options), folder);
             }
             catch
             {

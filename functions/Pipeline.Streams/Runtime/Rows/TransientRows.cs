@@ -26,7 +26,8 @@ internal sealed class TransientRows(SenderTasks.Pool pool, int partition) : IPar
 
     public async Task ReserveAsync(int events, CancellationToken ct)
     {
-        _borrowed ??= await pool.BorrowAsync(events < CommitCycle.MaxBufferedEvents ? s_timeout : TimeSpan.Zero, ct);
+        var isLarge = events >= CommitCycle.MaxBufferedEvents;
+        _borrowed ??= await pool.BorrowAsync(isLarge, isLarge ? TimeSpan.Zero : s_timeout, ct);
         _borrowed.Task.Partition = partition;
     }
 
