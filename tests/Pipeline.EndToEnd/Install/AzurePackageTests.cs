@@ -8,6 +8,7 @@ namespace Pipeline.EndToEnd.Install;
 
 /// <summary>A job of every kind, from the folder that azd deploys. Between them, they load every native library.</summary>
 [Collection(Packages.Collection)]
+[Trait("Tier", "Long")]
 public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<PublishedAzureApp>
 {
     [SkippableFact]
@@ -17,7 +18,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
 
         AzurePackage.AssertComplete(azure.Package.Path);
         var assemblies = Directory.GetFiles(azure.Package.Path, "Pipeline.*.dll");
-        if (TestTier.IsLong) Assert.All(assemblies, file => Assert.True(AzurePackage.IsReadyToRun(file), file));
+        Assert.All(assemblies, file => Assert.True(AzurePackage.IsReadyToRun(file), file));
     }
 
     [SkippableFact]
@@ -49,7 +50,6 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
     }
 
     [SkippableFact]
-    [Trait("Tier", "Long")]
     public async Task Merge_InsertsUpdatesAndDeletes()
     {
         await azure.EnsureStartedAsync();
@@ -90,7 +90,6 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
     }
 
     [SkippableFact]
-    [Trait("Tier", "Long")]
     public async Task Train_OnPngImages_TellsDarkFromLight()
     {
         await azure.EnsureStartedAsync();

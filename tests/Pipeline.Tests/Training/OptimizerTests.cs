@@ -25,7 +25,8 @@ public sealed class OptimizerTests
                 GC.WaitForPendingFinalizers();
             }
         });
-        for (var run = 0; run < 20; run++)
+        // The collections stop all other tests of the process too.
+        for (var run = 0; run < TestTier.Count(gate: 2, inLongRun: 20); run++)
             Assert.Equal(expected, Train(spec));
         await stop.CancelAsync();
         await collector;
