@@ -58,8 +58,9 @@ public sealed class RepeatedWriteTests(SharedCluster shared) : IClassFixture<Sha
     public async Task Removal_WhoseTracesAreReplacedBeforeItIsRepeated_Succeeds(string table, string statement, string others)
     {
         await new ClusterSession(_cluster).RunAsync($"create table {table} as select 1 n");
+        var spec = new { kind = "batch", id = table, name = "remove", query = statement };
 
-        var job = await InterruptAsync(new { kind = "batch", id = table, name = "remove", query = statement }, IsSummary, others.Split("; "));
+        var job = await InterruptAsync(spec, IsSummary, others.Split("; "));
 
         Assert.Null(job.Error);
     }

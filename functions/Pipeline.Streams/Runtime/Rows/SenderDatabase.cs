@@ -3,7 +3,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.Streams;
 
-/// <summary>The database that the <see cref="SenderTasks"/> of all streams share for small batches. It closes with its last engine.</summary>
+/// <summary>The database that all streams' <see cref="SenderTasks"/> share for small batches. It closes with its last engine.</summary>
 internal sealed class SenderDatabase(MemoryBudget memory)
 {
     // DuckDB cannot drop the native functions of an engine that has ended.
