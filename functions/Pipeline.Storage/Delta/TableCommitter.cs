@@ -21,6 +21,7 @@ public sealed class TableCommitter(
     private const int Looks = 5;
 
     private readonly TableDeletion _deletion = new(store, listing, time);
+    private readonly CommitPreconditions _preconditions = new(store, listing);
     private readonly ILogger _logger = logger ?? (ILogger)NullLogger.Instance;
 
     // Programs compiled against version 1.0 pass null.
@@ -319,7 +320,8 @@ public sealed class TableCommitter(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
         // The settings may have been read before the entry that announces them.
-        var mayHaveNewPseudonyms = before?.Transactions.ContainsKey(PseudonymRewriter.AppId) ?? await IsReusedAsync(relations, dataset, ct);
+        var mayHaveNewPseudonyms = before?.Transactions.ContainsKey(PseudonymRewriter.AppId)
+            ?? await CommitPreconditions.IsReusedAsync(relations, dataset, ct);
         change = await _pseudonyms.ReplaceAsync(mayHaveNewPseudonyms ? catalog.Relations : relations, dataset, change, ct);
         var columns = TableRules.ColumnsAfter(dataset, before, change);
         try
@@ -329,14 +331,14 @@ public sealed class TableCommitter(
         catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException or SqlExecutionException { MayHeal: true })
         {
             // An erasure or a deletion removes files right after its commit: that is a write conflict like any other.
-            if (await IsOutdatedAsync(dataset, before, ct)) return null;
+            if (await _preconditions.IsOutdatedAsync(dataset, before, ct)) return null;
             throw;
         }
 
         if (before is null) change = change with { Creator = await CreatorOfAsync(change, ct) };
         change = change with { Lineage = await new LineageRecorder(catalog).AfterAsync(dataset, before, change, ct) };
         var review = await catalog.Access.BeginReviewAsync(change.Lineage is null ? [] : [dataset], ct);
-        if (!await IsStillPossibleAsync(relations, dataset, before, change, ct)) return null;
+        if (!await _preconditions.HoldAsync(relations, dataset, before, change, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. change.FileActions(now)];
         if (change.Repairs && actions.Count == 0) return before;
@@ -360,39 +362,6 @@ public sealed class TableCommitter(
         }
 
         return after;
-    }
-
-    private static async Task<bool> IsReusedAsync(RelationCatalog relations, string dataset, CancellationToken ct) =>
-        (await relations.ProbeAsync(dataset, ct)).LogStart != 0;
-
-    // Somebody may have removed the folder by hand. And if a writer repeats its commit after its table has lost the name, the files have
-    // gone with that table.
-    private async Task<bool> IsStillPossibleAsync(
-        RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
-    {
-        var isOurs = before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true;
-        var hasTable = isOurs ? listing.Log.HasAsync(before!, ct) : Task.FromResult(true);
-        var hasFiles = HasFilesAsync();
-        await Task.WhenAll(hasTable, hasFiles);
-        if (!await hasTable) return false;
-        if (await hasFiles) return true;
-        if (change.Operation == "CONVERT" || await IsOutdatedAsync(dataset, before, ct)) return false;
-        throw new StorageException($"'{dataset}' was dropped or renamed during this write, and the new files have gone with it. "
-            + "The write may have reached the old table: check that before you repeat it.");
-
-        async Task<bool> HasFilesAsync()
-        {
-            var followsAnother = before is null ? await IsReusedAsync(relations, dataset, ct) : before.Layout.FirstEntry > 0;
-            if (!followsAnother || TransactionScope.IsStaging || change.Added is not [var first, ..]) return true;
-            var path = DeltaPath.ToObject(dataset, first.Path);
-            var file = store.FindAsync(DatasetFolders.Container, path, ct);
-            var pins = store.ListAsync(DatasetFolders.Container, $"{dataset}/{CopyLink.Folder}/", ct).ToListAsync(ct).AsTask();
-            await Task.WhenAll(file, pins);
-            if (await file is not { LastModified: var writtenAt }) return false;
-            var mayBeOfDropped =
-                (await pins).Exists(pin => pin.LastModified >= writtenAt) && before?.Removed.ContainsKey(first.Key) != true;
-            return !mayBeOfDropped || !(await CopyPins.Of(store).PinnedInAsync(dataset, ct)).Contains(path);
-        }
     }
 
     // Writes the commit, and keeps the index of views and the uniqueness of names.
@@ -444,8 +413,4 @@ public sealed class TableCommitter(
         actions.ForEach(state.Apply);
         return DatasetCatalog.SnapshotOf(new DeltaSnapshot(dataset, (before?.Version ?? -1) + 1, time.GetUtcNow(), state));
     }
-
-    private async Task<bool> IsOutdatedAsync(string dataset, DeltaSnapshot? seen, CancellationToken ct) =>
-        (await listing.Log.FindLastAsync(dataset, ct))?.Version != seen?.Version
-        || (seen is not null && !await listing.Log.HasAsync(seen, ct));
 }

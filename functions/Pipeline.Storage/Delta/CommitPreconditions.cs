@@ -1,0 +1,47 @@
+namespace Pipeline.Storage;
+
+/// <summary>What the conditional write of a log entry does not check: that the table and the new files are still there.</summary>
+internal sealed class CommitPreconditions(IObjectStore store, DatasetListing listing)
+{
+    /// <summary>Whether an earlier table has had the name.</summary>
+    public static async Task<bool> IsReusedAsync(RelationCatalog relations, string dataset, CancellationToken ct) =>
+        (await relations.ProbeAsync(dataset, ct)).LogStart != 0;
+
+    /// <summary>False if the writer must start over from the latest version.</summary>
+    /// <remarks>
+    /// Somebody may have removed the folder by hand. And if a writer repeats its commit after its table has lost the name, the files have
+    /// gone with that table.
+    /// </remarks>
+    public async Task<bool> HoldAsync(
+        RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
+    {
+        var isOurs = before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true;
+        var hasTable = isOurs ? listing.Log.HasAsync(before!, ct) : Task.FromResult(true);
+        var hasFiles = HasFilesAsync();
+        await Task.WhenAll(hasTable, hasFiles);
+        if (!await hasTable) return false;
+        if (await hasFiles) return true;
+        if (change.Operation == "CONVERT" || await IsOutdatedAsync(dataset, before, ct)) return false;
+        throw new StorageException($"'{dataset}' was dropped or renamed during this write, and the new files have gone with it. "
+            + "The write may have reached the old table: check that before you repeat it.");
+
+        async Task<bool> HasFilesAsync()
+        {
+            var followsAnother = before is null ? await IsReusedAsync(relations, dataset, ct) : before.Layout.FirstEntry > 0;
+            if (!followsAnother || TransactionScope.IsStaging || change.Added is not [var first, ..]) return true;
+            var path = DeltaPath.ToObject(dataset, first.Path);
+            var file = store.FindAsync(DatasetFolders.Container, path, ct);
+            var pins = store.ListAsync(DatasetFolders.Container, $"{dataset}/{CopyLink.Folder}/", ct).ToListAsync(ct).AsTask();
+            await Task.WhenAll(file, pins);
+            if (await file is not { LastModified: var writtenAt }) return false;
+            var mayBeOfDropped =
+                (await pins).Exists(pin => pin.LastModified >= writtenAt) && before?.Removed.ContainsKey(first.Key) != true;
+            return !mayBeOfDropped || !(await CopyPins.Of(store).PinnedInAsync(dataset, ct)).Contains(path);
+        }
+    }
+
+    /// <summary>Whether a version is no longer the latest.</summary>
+    public async Task<bool> IsOutdatedAsync(string dataset, DeltaSnapshot? seen, CancellationToken ct) =>
+        (await listing.Log.FindLastAsync(dataset, ct))?.Version != seen?.Version
+        || (seen is not null && !await listing.Log.HasAsync(seen, ct));
+}
