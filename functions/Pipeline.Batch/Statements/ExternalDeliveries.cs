@@ -23,6 +23,9 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     /// <summary>Whether each new file is read before the load, because an option may reject it.</summary>
     public bool ReadsFirst => _options.Values.Count > 0;
 
+    /// <summary>The names from which <see cref="RecordMovesAsync"/> has moved a record.</summary>
+    public List<string> FormerNames { get; } = [];
+
     public RecordChanges Changes =>
         new([.. FileRecords.Of(table).Keys.Except(_records.Keys)], [.. _records.Values.Except(FileRecords.Of(table).Values)]);
 
@@ -63,6 +66,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         foreach (var ((former, delivery), record) in moves.Zip(matcher.RecordsOf(moves)))
         {
             _records.Remove(former);
+            FormerNames.Add(former);
             Store(record with { Bytes = delivery.File.Length });
         }
 

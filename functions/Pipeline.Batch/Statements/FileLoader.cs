@@ -86,7 +86,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
 
         var records = deliveries?.Changes ?? new RecordChanges([], []);
         var rows = await schema.DescribeAsync(loaded, ct);
-        var planned = new FileLoad(pending.ConvertAll(file => file.Position), [.. schema.NoticesOf(rows), .. notices])
+        var marks = FilePositions.MarksOfMoves(deliveries?.FormerNames ?? [], log);
+        var planned = new FileLoad([.. pending.Select(file => file.Position), .. marks], [.. schema.NoticesOf(rows), .. notices])
         {
             Defaults = await schema.DefaultsAsync(ct) is { Count: > 0 } defaults ? defaults : null,
             AddsColumns = addsColumns,

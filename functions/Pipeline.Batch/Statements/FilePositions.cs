@@ -7,9 +7,16 @@ namespace Pipeline.Batch;
 /// <summary>The positions of the files that COPY INTO has loaded. They have only hashes, as a path may name a person.</summary>
 internal static class FilePositions
 {
+    private const string MovedSuffix = ".moved";
+
     /// <summary>A file is the same through any folder or glob of its connection.</summary>
     public static ReadPosition Of(ObjectInfo file, DeltaSnapshot? log) =>
         new(IdOf(file), ReadPosition.Stored(log, IdOf(file)), VersionOf(file));
+
+    /// <summary>Marks the names whose records have gone to another name. Their files would otherwise seem to have had none.</summary>
+    public static IEnumerable<ReadPosition> MarksOfMoves(IEnumerable<string> formerNames, DeltaSnapshot? log) =>
+        IdsOf(formerNames).Select(id => id + MovedSuffix).Where(id => ReadPosition.Stored(log, id) == ReadPosition.None)
+            .Select(id => new ReadPosition(id, ReadPosition.None, To: 0));
 
     /// <summary>The new files that seem to be moved ones without a record, each with a description of that one.</summary>
     public static List<(ObjectInfo File, string Former)> FindUnrecordedMoves(DeltaSnapshot log, FileListing listing, List<ObjectInfo> files)
@@ -18,9 +25,10 @@ internal static class FilePositions
         var positions = log.Transactions.Values
             .Where(one => one.AppId.StartsWith(ReadPosition.FilePrefix, StringComparison.Ordinal) && one.Version != ReadPosition.None)
             .ToDictionary(one => one.AppId, one => one.Version);
-        var recorded = FileRecords.Of(log).Values.Where(file => file.Hash is not null).Select(file => file.Name.Split(':', 2))
-            .Where(name => name.Length == 2).Select(name => IdOf(name[0], name[1]));
-        foreach (var id in listing.Files.Select(IdOf).Concat(recorded)) positions.Remove(id);
+        var recorded = IdsOf(FileRecords.Of(log).Values.Where(file => file.Hash is not null).Select(file => file.Name));
+        var moved = positions.Keys.Where(id => id.EndsWith(MovedSuffix, StringComparison.Ordinal))
+            .SelectMany(mark => (string[])[mark, mark[..^MovedSuffix.Length]]).ToList();
+        foreach (var id in listing.Files.Select(IdOf).Concat(recorded).Concat(moved)) positions.Remove(id);
 
         var versions = positions.Values.ToHashSet();
         var moves = new List<(ObjectInfo, string)>();
@@ -37,6 +45,10 @@ internal static class FilePositions
     }
 
     private static long VersionOf(ObjectInfo file) => PositionOwner.Hash($"{file.ETag.Trim('"')} {SqlText.Number(file.Length)}");
+
+    // Only the record of a file behind a connection has a colon in its name.
+    private static IEnumerable<string> IdsOf(IEnumerable<string> recordNames) =>
+        recordNames.Select(name => name.Split(':', 2)).Where(name => name.Length == 2).Select(name => IdOf(name[0], name[1]));
 
     private static string IdOf(ObjectInfo file)
     {
