@@ -52,7 +52,7 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, Validat
             await foreach (var files in store.ListAsync(GridFiles.Container, folder, cancellationToken).Chunk(FilesPerBatch))
                 await DeleteAsync(files.Select(file => file.Path), cancellationToken);
         }
-        await shards.ForEachAsync(shard => shard.DeleteLeftoverJournalsAsync(cancellationToken), cancellationToken);
+        await shards.ForEachAsync(shard => shard.CloseExpiredJournalsAsync(cancellationToken), cancellationToken);
         var named = (await shards.ExecuteAsync((t, _, _) => t.State.Jobs.Rows.SelectMany(j => j.Files).Select(f => f.Path).ToList(), cancellationToken)).SelectMany(f => f).ToHashSet(StringComparer.Ordinal);
         await foreach (var file in store.ListAsync(GridFiles.Container, GridFiles.Shared(""), cancellationToken))
         {

@@ -1,109 +1,107 @@
-using System.Security.Cryptography;
-using Pipeline.Grid.Log;
 using Pipeline.Grid.Scheduling;
-using Pipeline.Grid.State;
 
 namespace Pipeline.Grid.Journaling;
 
-/// <summary>A write-ahead log that only one instance appends to, so that its requests do not compete for the shard's log.</summary>
+/// <summary>A write-ahead log that only one instance appends to, so that no call writes the shard's log.</summary>
 /// <remarks>
 /// <list type="number">
 /// <item>A call is decided on the <see cref="JournalView"/>, and acknowledged once the journal's file has its entries.</item>
 /// <item>The instance sends only results of units that it has leased, so no two journals send the same one.</item>
-/// <item>In the background, one commit merges the entries into the log and leases more units. Any instance may merge them too.</item>
-/// <item>If the instance dies, another seals the file, merges it, and ends its leases.</item>
+/// <item>In the background, a commit merges the entries into the log. Any instance may merge them too.</item>
+/// <item>The file exists only while it has entries or leases. If the instance dies, another seals it, which ends its leases.</item>
 /// </list>
 /// </remarks>
 internal sealed class Journal
 {
-    // Each write has all pending entries.
-    private const long MaxPendingBytes = 1 << 20;
-
     private readonly GridShard _shard;
-    private readonly CancellationToken _stopping;
+    private readonly LogFollower _log;
+    private readonly TimeProvider _time;
     private readonly Coalescer _writes;
-    private readonly Coalescer _syncs;
     private readonly Coalescer _refreshes;
-    private string _etag = "";
-    private long _written;
-    private long _versions;
-    private long _workCame;
+    private volatile JournalWriter _file;
+    private volatile Refresh? _refreshed;
+    private long _durableEntries;
+    private long _durableRevision;
 
-    public Journal(GridShard shard, Dispatcher dispatcher, TimeProvider time, CancellationToken stopping)
+    public Journal(GridShard shard, LogFollower log, TimeProvider time, CancellationToken stopping)
     {
-        (_shard, _stopping) = (shard, stopping);
-        (View, Leases) = (new JournalView(Id, time), new LeasePlanner(Id, dispatcher, time));
-        (_writes, _syncs, _refreshes) = (new(WriteAsync), new(MergeAndLeaseAsync), new(() => CommitAsync(_ => { })));
+        (_shard, _log, _time, Stopping) = (shard, log, time, stopping);
+        (View, _file) = (new JournalView(time), new JournalWriter(shard.Journals));
+        (_writes, _refreshes) = (new(WriteAsync), new(ReadLogAsync));
     }
 
-    public string Id { get; } = RandomNumberGenerator.GetHexString(16, lowercase: true);
+    /// <summary>The name of its file, which stays while it has entries or leases.</summary>
+    public string Id => _file.Id;
 
     public JournalView View { get; }
 
-    public LeasePlanner Leases { get; }
+    public JournalStore Store => _shard.Journals;
+
+    public CancellationToken Stopping { get; }
+
+    /// <summary>Whether it has nothing to merge, release or delete.</summary>
+    public bool IsAtRest => View.IsEmpty && !_file.MayExist;
 
     /// <summary>Whether this instance has seen work in the log that the view lacks.</summary>
-    public bool LacksWork => _shard.WorkCame != Volatile.Read(ref _workCame);
+    public bool LacksWork => _shard.WorkCame != _refreshed?.WorkCame;
 
-    public async Task OpenAsync()
-    {
-        _etag = await _shard.Journals.CreateAsync(Id, _stopping);
-        await CommitAsync(t => t.Emit(new JournalUpdated(new JournalRow(Id, t.Now))));
-    }
+    /// <summary>Whether the view may lack commits from longer ago than some time.</summary>
+    public bool IsOlderThan(TimeSpan age) => _refreshed is not { } last || _time.GetElapsedTime(last.At) >= age;
 
-    /// <summary>Runs a host's command. Its response must wait for <see cref="FlushAsync"/>.</summary>
-    /// <exception cref="JournalClosedException">It is closed.</exception>
-    public async Task<T> ExecuteAsync<T>(string hostId, Func<GridTransaction, T> decide)
-    {
-        if (View.PendingBytes > MaxPendingBytes) await SyncAsync();
-        return View.Execute(hostId, decide);
-    }
+    /// <summary>Waits until the file has all entries and leases so far.</summary>
+    /// <exception cref="JournalClosedException">It is sealed.</exception>
+    public Task FlushAsync() => View.Revision > Volatile.Read(ref _durableRevision) ? _writes.RunAsync() : Task.CompletedTask;
 
-    /// <summary>Waits until all entries so far are durable.</summary>
-    /// <inheritdoc cref="ExecuteAsync" path="/exception"/>
-    public Task FlushAsync() => View.End > Volatile.Read(ref _written) ? _writes.RunAsync() : Task.CompletedTask;
-
-    /// <summary>Merges the entries into the log, and renews the stock of leased units.</summary>
-    public Task SyncAsync() => _syncs.RunAsync();
-
-    /// <summary>Updates the view from the log, and writes nothing.</summary>
+    /// <summary>Updates the view with all that was committed before this call.</summary>
     public Task RefreshAsync() => _refreshes.RunAsync();
 
-    public async Task CloseAsync()
+    /// <summary>Merges the entries into the log, and deletes the file if that leaves it empty. One thread at a time may call it.</summary>
+    public async Task MergeAsync()
     {
-        View.Close();
-        await CommitAsync(t => JournalCommands.Merge(t, Id, View.ToFile().Sealed()));
-        await _shard.Journals.DeleteAsync(Id, _stopping);
+        // The next holder of a lease knows only the entries that a sealed file has.
+        var end = Volatile.Read(ref _durableEntries);
+        if (View.EntriesBefore(end) is { Count: > 0 } entries)
+        {
+            await _shard.ExecuteAsync(t => JournalEntry.Merge(t, entries), Stopping);
+            await RefreshAsync();
+            View.RemoveEntriesBefore(end);
+        }
+
+        if (View.IsEmpty && _file.MayExist) await _writes.RunAsync();
     }
 
     private async Task WriteAsync()
     {
-        var file = View.ToFile();
-        if (file.End == _written) return;
-        _etag = await _shard.Journals.WriteAsync(Id, file, _etag, _stopping);
-        Volatile.Write(ref _written, file.End);
+        var (content, end, revision) = View.ToFile();
+        try
+        {
+            if (content.IsEmpty) await DeleteFileAsync();
+            else if (revision > _durableRevision) await _file.WriteAsync(content, Stopping);
+        }
+        catch (JournalClosedException)
+        {
+            View.Close();
+            throw;
+        }
+
+        Volatile.Write(ref _durableEntries, end);
+        Volatile.Write(ref _durableRevision, revision);
     }
 
-    private Task MergeAndLeaseAsync()
+    // The request may arrive late, so the name is never used again.
+    private async Task DeleteFileAsync()
     {
-        View.Add(Leases.Release());
-        var lease = Leases.Plan();
-        return CommitAsync(t =>
-        {
-            JournalCommands.Merge(t, Id, View.ToFile());
-            if (JournalCommands.TryRenew(t, Id)) lease(t);
-        });
+        if (_file is not { MayExist: true } file) return;
+        _file = new JournalWriter(Store);
+        await Store.DeleteAsync(file.Id, Stopping);
     }
 
-    private async Task CommitAsync(Action<GridTransaction> decide)
+    private async Task ReadLogAsync()
     {
-        // A shard runs its commands in order, but their continuations may overtake each other.
-        var (log, version, workCame) = await _shard.ExecuteAsync(t =>
-        {
-            decide(t);
-            return (Snapshot.Of(t.State), ++_versions, t.State.WorkCame);
-        }, _stopping);
-        View.Rebase(log, version);
-        Volatile.Write(ref _workCame, workCame);
+        var refresh = new Refresh(_time.GetTimestamp(), _shard.WorkCame);
+        await _log.ReadAsync(View.Rebase, Stopping);
+        _refreshed = refresh;
     }
+
+    private sealed record Refresh(long At, long WorkCame);
 }

@@ -6,8 +6,8 @@ using Pipeline.Grid.Units;
 namespace Pipeline.Grid.Journaling;
 
 /// <summary>
-/// What an instance has decided without the log. Unlike an event, an entry is applied to a state that may have changed since, and perhaps
-/// from several journals. So it emits only what still holds and has not happened yet.
+/// What an instance has decided without the log. Unlike an event, an entry is applied to a state that may have changed since, perhaps
+/// again, and from several journals. So it emits only what still holds and has not happened yet.
 /// </summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "e")]
 [JsonDerivedType(typeof(RegistrationEntry), "host")]
@@ -15,10 +15,19 @@ namespace Pipeline.Grid.Journaling;
 [JsonDerivedType(typeof(SendEntry), "sent")]
 [JsonDerivedType(typeof(ReportEntry), "report")]
 [JsonDerivedType(typeof(AbandonEntry), "abandoned")]
-[JsonDerivedType(typeof(ReleaseEntry), "released")]
 internal abstract record JournalEntry
 {
     public abstract void Apply(GridTransaction transaction);
+
+    /// <summary>Applies the entries that a state lacks, and returns how many events that takes.</summary>
+    public static int Merge(GridTransaction transaction, List<JournalEntry> entries)
+    {
+        var before = transaction.Events.Count;
+        foreach (var entry in entries) entry.Apply(transaction);
+        // Last, so that a result which was reported in time does not time out first.
+        foreach (var entry in entries.OfType<ResultEntry>()) transaction.Settle(entry.Unit);
+        return transaction.Events.Count - before;
+    }
 
     /// <summary>The entry for an event of a host's call; null for one that settling its unit emits again.</summary>
     public static JournalEntry? Of(GridEvent happened, string hostId, GridState after)
@@ -44,7 +53,7 @@ internal sealed record RegistrationEntry(HostRegistered Registered) : JournalEnt
     {
         var (host, facts, at) = Registered;
         if (transaction.State.Hosts.Find(host.HostId) is not { } known
-            || (known.Key == host && known.Facts != facts && known.RegisteredAt != at))
+            || (known.Key == host && known.Facts != facts && known.FactsAt < at))
             transaction.Emit(Registered);
     }
 }
@@ -95,16 +104,5 @@ internal sealed record AbandonEntry(ResultId Id, string HostId) : ResultEntry(Id
     {
         if (transaction.State.Find(Id) is (_, { IsOver: true }, { State: ServerState.InProgress } result) && result.HostId == HostId)
             transaction.Emit(Abandoned);
-    }
-}
-
-/// <summary>Ends the leases that a journal took before a time. As an entry, it follows all that was sent under them.</summary>
-internal sealed record ReleaseEntry(string Journal, DateTimeOffset Before) : JournalEntry
-{
-    public override void Apply(GridTransaction transaction)
-    {
-        var leased = transaction.State.Units.Rows.Where(unit => unit.Lease?.Journal == Journal && unit.Lease.Since < Before);
-        foreach (var job in leased.ToLookup(unit => unit.JobId, unit => unit.Setup.Number))
-            transaction.Emit(new UnitsReleased(job.Key, [.. job]));
     }
 }

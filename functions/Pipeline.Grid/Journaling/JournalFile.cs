@@ -4,18 +4,10 @@ using Pipeline.Grid.Log;
 
 namespace Pipeline.Grid.Journaling;
 
-/// <summary>The first line of a journal's file.</summary>
-/// <param name="First">The position of the first entry. The log has those before it.</param>
-/// <param name="IsSealed">Whether another instance has ended the journal, so that these entries are its last.</param>
-internal sealed record JournalHeader(long First, bool IsSealed = false);
-
 /// <summary>A journal as it is stored: JSON Lines, so that neither its writer nor a reader converts all entries each time.</summary>
 internal sealed record JournalFile(JournalHeader Header, IReadOnlyList<ReadOnlyMemory<byte>> Lines)
 {
-    public static readonly JournalFile Empty = new(new JournalHeader(0), []);
-
-    /// <summary>The position after its last entry.</summary>
-    public long End => Header.First + Lines.Count;
+    public bool IsEmpty => Lines.Count == 0 && !Header.HoldsUnits();
 
     public static ReadOnlyMemory<byte> LineOf(JournalEntry entry) =>
         JsonSerializer.SerializeToUtf8Bytes(entry, LogJson.Default.JournalEntry);
@@ -30,8 +22,7 @@ internal sealed record JournalFile(JournalHeader Header, IReadOnlyList<ReadOnlyM
 
     public JournalFile Sealed() => this with { Header = Header with { IsSealed = true } };
 
-    public List<JournalEntry> EntriesFrom(long position) =>
-        [.. Lines.Skip((int)(position - Header.First)).Select(line => Read(line, LogJson.Default.JournalEntry))];
+    public IEnumerable<JournalEntry> Entries() => Lines.Select(line => Read(line, LogJson.Default.JournalEntry));
 
     /// <summary>The entries that name a host.</summary>
     public List<JournalEntry> EntriesOf(string hostId)

@@ -43,7 +43,7 @@ internal abstract record Prerequisite
         public override bool Needs(ResultEntry entry) => Results.Contains(entry.Id);
 
         public override bool ExpectsIn(GridState state, string journal) =>
-            Results.Any(id => !IsKnown(state, id) && (UnitOf(state, id)?.Lease is not { } lease || lease.Journal == journal));
+            Results.Any(id => !IsKnown(state, id) && (UnitOf(state, id)?.Journal ?? journal) == journal);
 
         private static WorkUnit? UnitOf(GridState state, ResultId id) => state.Units.Find(new UnitKey(id.JobId, id.Unit));
 

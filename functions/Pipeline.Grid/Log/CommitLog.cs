@@ -14,9 +14,20 @@ namespace Pipeline.Grid.Log;
 internal sealed class CommitLog(IObjectStore store, string shard)
 {
     private const int KeptSnapshots = 2;
+    private const int RecentCommits = 32;
 
     // Commits go when a snapshot that covers them is as old: well after every writer that has not seen them has ceased to be fresh.
     private static readonly TimeSpan SweptAfter = TimeSpan.FromMinutes(10);
+
+    // The writer and the reader of an instance need the same commits, within seconds of each other.
+    private readonly Numbered?[] _recent = new Numbered?[RecentCommits];
+
+    /// <summary>Keeps a commit that is known to be in the log, for a while.</summary>
+    public void Remember(long number, Commit commit) => _recent[number % RecentCommits] = new Numbered(number, commit);
+
+    /// <summary>A commit that was remembered; otherwise null.</summary>
+    public Commit? FindRecent(long number) =>
+        _recent[number % RecentCommits] is { } recent && recent.Number == number ? recent.Commit : null;
 
     /// <summary>The newest snapshot that is whole; number 0 and an empty state where there is none.</summary>
     public async Task<(long Number, GridState State)> ReadSnapshotAsync(CancellationToken cancellationToken)
@@ -94,4 +105,6 @@ internal sealed class CommitLog(IObjectStore store, string shard)
     private string SnapshotPath(long number) => string.Create(CultureInfo.InvariantCulture, $"{shard}/snapshots/{number:D12}");
 
     private static long NumberOf(string path) => long.Parse(path.AsSpan(path.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture);
+
+    private sealed record Numbered(long Number, Commit Commit);
 }

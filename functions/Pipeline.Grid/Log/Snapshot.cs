@@ -9,13 +9,11 @@ internal sealed record Snapshot(
     IReadOnlyList<WorkUnit> Units,
     IReadOnlyList<HostRow> Hosts,
     IReadOnlyList<VersionRow> Versions,
-    IReadOnlyList<ShareRow> Shares,
-    IReadOnlyList<JournalRow>? Journals = null)
+    IReadOnlyList<ShareRow> Shares)
 {
     /// <summary>Takes the rows as they are now. They never change, so they can be written while the state goes on.</summary>
     public static Snapshot Of(GridState state) => new(
-        [.. state.Jobs.Rows], [.. state.Units.Rows], [.. state.Hosts.Rows], [.. state.Versions.Rows], [.. state.Shares.Rows],
-        [.. state.Journals.Rows]);
+        [.. state.Jobs.Rows], [.. state.Units.Rows], [.. state.Hosts.Rows], [.. state.Versions.Rows], [.. state.Shares.Rows]);
 
     /// <summary>The same in an order of its own, so that equal states are written alike.</summary>
     public Snapshot Sorted() => new(
@@ -23,24 +21,12 @@ internal sealed record Snapshot(
         [.. Units.OrderBy(u => u.JobId, StringComparer.Ordinal).ThenBy(u => u.Setup.Number)],
         [.. Hosts.OrderBy(h => h.Key.HostId, StringComparer.Ordinal)],
         [.. Versions.OrderBy(v => v.Application.Name, StringComparer.Ordinal).ThenBy(v => v.Application.Version)],
-        [.. Shares.OrderBy(s => s.Project, StringComparer.Ordinal)],
-        [.. (Journals ?? []).OrderBy(j => j.Id, StringComparer.Ordinal)]);
+        [.. Shares.OrderBy(s => s.Project, StringComparer.Ordinal)]);
 
     public GridState ToState()
     {
         var state = new GridState();
-        CopyTo(state);
+        state.Reset(Jobs, Units, Hosts, Versions, Shares);
         return state;
-    }
-
-    /// <summary>Replaces all rows of a state.</summary>
-    public void CopyTo(GridState state)
-    {
-        state.Jobs.Reset(Jobs, job => job.Setup.JobId);
-        state.Units.Reset(Units, unit => unit.Key);
-        state.Hosts.Reset(Hosts, host => host.Key.HostId);
-        state.Versions.Reset(Versions, version => version.Application);
-        state.Shares.Reset(Shares, share => share.Project);
-        state.Journals.Reset(Journals ?? [], journal => journal.Id);
     }
 }

@@ -50,11 +50,15 @@ internal sealed class Dispatcher(GridSettings settings)
         Math.Min(MostInProgress, Cores(host) * settings.ResultsInProgress) - state.Index.InProgress(host.Key.HostId).Count;
 
     /// <summary>The unit that a host would get next among those that no journal has leased.</summary>
-    public WorkUnit? FindUnleased(GridTransaction transaction, HostRow host, WorkRequest request)
-    {
-        var need = new Need(request, host);
-        return (Pick(transaction.State, host, need, transaction.Now) ?? FindOverdue(transaction, host, need))?.Unit;
-    }
+    public WorkUnit? FindUnleased(GridTransaction transaction, HostRow host, WorkRequest request, UnitShare share) =>
+        Find(transaction, host, new Need(request, host) { Share = share });
+
+    /// <summary>Whether a host could get a unit whose <see cref="WorkUnit.Journal"/> is one of these.</summary>
+    public bool HasWorkUnder(GridTransaction transaction, HostRow host, WorkRequest request, string?[] journals) =>
+        journals.Any(journal => Find(transaction, host, new Need(request, host) { Journal = journal }) is not null);
+
+    private WorkUnit? Find(GridTransaction transaction, HostRow host, Need need) =>
+        (Pick(transaction.State, host, need, transaction.Now) ?? FindOverdue(transaction, host, need))?.Unit;
 
     private (JobRow Job, WorkUnit Unit)? Pick(GridState state, HostRow host, Need need, DateTimeOffset now)
     {
@@ -66,11 +70,12 @@ internal sealed class Dispatcher(GridSettings settings)
             var queues = state.Index.Job(job.Setup.JobId)!.Unsent.Where(queue => queue.Journal == need.Journal);
             foreach (var queue in queues.OrderByDescending(q => need.ShareOfCached(job, q.Files)))
             {
-                var unit = queue.Begun.Concat(queue.Fresh).Take(Patience).Select(n => state.Units.Find(new UnitKey(job.Setup.JobId, n))!).FirstOrDefault(u => Fits(u, job, host, need))
-                    ?? queue.Fresh.Take(Patience).Select(n => state.Units.Find(new UnitKey(job.Setup.JobId, n))!).FirstOrDefault(u => Fits(u, job, host, need));
-                if (unit is not null)
+                if ((FirstOf(queue.Begun) ?? FirstOf(need.Share.Of(queue.Fresh)) ?? FirstOf(queue.Fresh)) is { } unit)
                     return (job, unit);
             }
+
+            WorkUnit? FirstOf(IEnumerable<int> numbers) => numbers.Take(Patience)
+                .Select(n => state.Units.Find(new UnitKey(job.Setup.JobId, n))!).FirstOrDefault(u => Fits(u, job, host, need));
         }
         return null;
     }
@@ -91,7 +96,7 @@ internal sealed class Dispatcher(GridSettings settings)
         var jobs = state.Jobs.Rows.Where(j => CanRun(host, j, need) && HasQuota(host, j, now));
         foreach (var job in jobs.OrderByDescending(j => j.Setup.Priority).ThenBy(j => j.Order))
         {
-            var overdue = Stragglers.Overdue(state, job, now).Where(u => u.Lease?.Journal == need.Journal);
+            var overdue = Stragglers.Overdue(state, job, now).Where(u => u.Journal == need.Journal);
             if (overdue.Take(Patience).FirstOrDefault(u => Fits(u, job, host, need)) is { } unit)
                 return (job, unit);
         }
@@ -129,6 +134,8 @@ internal sealed class Dispatcher(GridSettings settings)
 
         /// <summary>The journal whose leased units it can get; null for those without a lease.</summary>
         public string? Journal { get; init; }
+
+        public UnitShare Share { get; init; } = UnitShare.All;
 
         public double Seconds { get; private set; } = request.Seconds;
 

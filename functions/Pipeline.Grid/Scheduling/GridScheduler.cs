@@ -8,6 +8,7 @@ namespace Pipeline.Grid.Scheduling;
 internal sealed class GridScheduler(GridShards shards, GridSettings settings, TimeProvider time) : IGridScheduler
 {
     private static readonly TimeSpan Active = TimeSpan.FromDays(1);
+    private static readonly TimeSpan s_leaseCheckInterval = TimeSpan.FromSeconds(1);
 
     public int MaxInlineResultBytes => WireChecks.MaxInlineResultBytes;
 
@@ -20,7 +21,12 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
         {
             var seen = shard.WorkCame;
             var assignments = await shard.Calls.RouteAsync(calls => calls.RequestAsync(host, request, ct), ct);
-            if (assignments.Count > 0 || request.MaxTasks == 0 || !await shard.WaitForWorkAsync(seen, wait - time.GetElapsedTime(began), ct))
+            if (assignments.Count > 0 || request.MaxTasks == 0)
+                return assignments;
+            var left = wait - time.GetElapsedTime(began);
+            if (shard.Calls.SeesOtherLeases && left > s_leaseCheckInterval)
+                await shard.WaitForWorkAsync(seen, s_leaseCheckInterval, ct);
+            else if (!await shard.WaitForWorkAsync(seen, left, ct))
                 return assignments;
         }
     }
@@ -54,7 +60,7 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
         var shard = await shards.OfHostAsync(hostId, ct);
         var exists = await shard.ExecuteMergedAsync(t => HostCommands.Ban(t, hostId, banned), ct);
         if (exists && banned)
-            await shard.CloseJournalsAsync(ct);
+            await shard.CloseOutdatedJournalsAsync(ct);
         return exists;
     }
 

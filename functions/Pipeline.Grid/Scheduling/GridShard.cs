@@ -35,16 +35,22 @@ internal sealed class GridShard : IAsyncDisposable
         IObjectStore store, string name, GridSettings settings, Topology topology, GridWakeups wakeups, TimeProvider time, ILogger logger)
     {
         (_time, _wakeups) = (time, wakeups);
-        _writer = new LogWriter(new CommitLog(store, name), time, logger);
-        Journals = new JournalStore(store, name);
-        Calls = new CallRouter(this, settings, wakeups, time, logger) { UsesJournals = !topology.IsSingleProcess };
+        var log = new CommitLog(store, name);
+        _writer = new LogWriter(log, time, logger);
+        (Journals, UsesJournals) = (new JournalStore(store, name, time), !topology.IsSingleProcess);
+        Calls = UsesJournals
+            ? new JournalingRouter(this, log, settings, wakeups, time, logger)
+            : new LoggedCalls(this, new HostCommands(new Dispatcher(settings)));
         _commands = Channel.CreateBounded<Command>(new BoundedChannelOptions(settings.MaxPending) { SingleReader = true });
         _loop = new Lazy<Task>(() => Task.Run(RunAsync));
     }
 
     public JournalStore Journals { get; }
 
-    public CallRouter Calls { get; }
+    /// <summary>False if no other process writes the log.</summary>
+    public bool UsesJournals { get; }
+
+    public ICallRouter Calls { get; }
 
     /// <summary>Counts the times that work came up.</summary>
     public long WorkCame => Volatile.Read(ref _workCame);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Pipeline.Grid.Journaling;
 using Pipeline.Grid.State;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -74,8 +75,12 @@ internal sealed class GridShards(
         var count = int.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
         if (count != settings.Shards)
             logger.LogWarning("The grid was created with {Count} shards; the setting PipelineGridShards = {Wanted} is ignored.", count, settings.Shards);
-        return [.. Enumerable.Range(0, count).Select(n => new GridShard(
+        GridShard[] shards = [.. Enumerable.Range(0, count).Select(n => new GridShard(
             store, n.ToString("D2", CultureInfo.InvariantCulture), settings, topology ?? Topology.SingleProcess, wakeups, time, logger))];
+        // A cluster may have used this store before.
+        foreach (var shard in shards.Where(shard => !shard.UsesJournals))
+            await shard.CloseJournalsAsync(_ => true, cancellationToken);
+        return shards;
     }
 
     // FNV-1a: the same on every machine.

@@ -21,14 +21,18 @@ internal sealed class HostCommands(Dispatcher dispatcher)
             throw new GridRefusedException(GridRefusal.Invalid, "Host and volunteer ids must have 1 to 100 characters.");
         if (!double.IsFinite(facts.FlopsPerSecond) || facts.FlopsPerSecond < 0 || facts.Cores < 1 || facts.MemoryBytes < 0 || facts.DiskBytes < 0 || facts.Platform.Length > 100 || facts.ClientVersion.Length > 100)
             throw new GridRefusedException(GridRefusal.Invalid, "A host needs at least one core and non-negative memory, disk and speed; platform and client version allow 100 characters.");
+        var at = transaction.Now;
         if (transaction.State.Hosts.Find(key.HostId) is { } known)
         {
             if (known.Key != key)
                 throw new GridRefusedException(GridRefusal.UnknownHost, $"There is no host '{key.HostId}' for this volunteer.");
             if (known.Facts == facts)
                 return false;
+            // The clock of another instance may be ahead.
+            if (at <= known.FactsAt)
+                at = known.FactsAt.AddTicks(1);
         }
-        transaction.Emit(new HostRegistered(key, facts, transaction.Now));
+        transaction.Emit(new HostRegistered(key, facts, at));
         return true;
     }
 

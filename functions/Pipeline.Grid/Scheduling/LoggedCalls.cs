@@ -3,12 +3,18 @@ using Pipeline.Grid.State;
 
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>Commits calls to the shard's log. It knows all that was acknowledged, and so meets every prerequisite.</summary>
-internal sealed class LoggedCalls(GridShard shard, HostCommands hosts) : IHostCalls
+/// <summary>Commits the calls of a single process to the log. That has all that was acknowledged, and meets every prerequisite.</summary>
+internal sealed class LoggedCalls(GridShard shard, HostCommands hosts) : IHostCalls, ICallRouter
 {
+    public bool SeesOtherLeases => false;
+
+    public Task<T> RouteAsync<T>(Func<IHostCalls, Task<T>> call, CancellationToken ct) => call(this);
+
     public Task<IReadOnlyList<Assignment>> RequestAsync(HostKey host, WorkRequest request, CancellationToken ct) =>
-        shard.ExecuteMergedAsync(t => hosts.Request(t, host, request), ct);
+        shard.ExecuteAsync(t => hosts.Request(t, host, request), ct);
 
     public Task<T> ExecuteAsync<T>(HostKey host, Prerequisite[] prerequisites, Func<GridTransaction, T> decide, CancellationToken ct) =>
-        shard.ExecuteMergedAsync(decide, ct);
+        shard.ExecuteAsync(decide, ct);
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

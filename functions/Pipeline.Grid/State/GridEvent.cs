@@ -22,10 +22,6 @@ namespace Pipeline.Grid.State;
 [JsonDerivedType(typeof(UnitsAssimilated), "assimilated")]
 [JsonDerivedType(typeof(UnitRetired), "retired")]
 [JsonDerivedType(typeof(JobClosed), "closed")]
-[JsonDerivedType(typeof(JournalUpdated), "journal")]
-[JsonDerivedType(typeof(JournalClosed), "journalClosed")]
-[JsonDerivedType(typeof(UnitLeased), "leased")]
-[JsonDerivedType(typeof(UnitsReleased), "released")]
 internal abstract record GridEvent;
 
 internal sealed record HostRegistered(HostKey Host, HostFacts Facts, DateTimeOffset At) : GridEvent;
@@ -67,12 +63,3 @@ internal sealed record UnitRetired(string JobId, int Unit) : GridEvent;
 
 /// <summary>The job has ended or was aborted; its units are gone.</summary>
 internal sealed record JobClosed(string JobId) : GridEvent;
-
-/// <summary>A journal was opened, renewed, merged or revoked.</summary>
-internal sealed record JournalUpdated(JournalRow Journal) : GridEvent;
-
-internal sealed record JournalClosed(string Id) : GridEvent;
-
-internal sealed record UnitLeased(string JobId, int Unit, UnitLease Lease) : GridEvent;
-
-internal sealed record UnitsReleased(string JobId, IReadOnlyList<int> Units) : GridEvent;

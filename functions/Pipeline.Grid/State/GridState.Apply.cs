@@ -10,7 +10,7 @@ internal sealed partial class GridState
 
     public void Apply(GridEvent happened)
     {
-        if (happened is UnitsAdded or ResultsAdded or HostBanned or UnitsReleased)
+        if (happened is UnitsAdded or ResultsAdded or HostBanned)
             WorkCame++;
         switch (happened)
         {
@@ -30,10 +30,6 @@ internal sealed partial class GridState
             case UnitsAssimilated e: Apply(e); break;
             case UnitRetired e: Apply(e); break;
             case JobClosed e: Apply(e); break;
-            case JournalUpdated e: Journals.Set(e.Journal.Id, e.Journal); break;
-            case JournalClosed e: Journals.Set(e.Id, null); break;
-            case UnitLeased e: Set(Unit(e.JobId, e.Unit) with { Lease = e.Lease }); break;
-            case UnitsReleased e: Apply(e); break;
             default:
                 throw new InvalidDataException(
                 $"The log contains an event type that this version does not support: {happened.GetType().Name}.");
@@ -42,7 +38,7 @@ internal sealed partial class GridState
 
     private void Apply(HostRegistered e) =>
         Set(Hosts.Find(e.Host.HostId) is { } known
-            ? known with { Facts = e.Facts, LastContactAt = e.At }
+            ? known with { Facts = e.Facts, LastContactAt = e.At, UpdatedAt = e.At }
             : new HostRow(e.Host, e.Facts, e.At) { LastContactAt = e.At });
 
     private void Apply(HostsForgotten e)
@@ -195,12 +191,6 @@ internal sealed partial class GridState
         Jobs.Set(e.JobId, Job(e.JobId) with { AssimilatedAt = e.At });
         foreach (var number in e.Units)
             Set(Unit(e.JobId, number) with { Assimilated = true });
-    }
-
-    private void Apply(UnitsReleased e)
-    {
-        foreach (var number in e.Units)
-            Set(Unit(e.JobId, number) with { Lease = null });
     }
 
     private void Apply(UnitRetired e)

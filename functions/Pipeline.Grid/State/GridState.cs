@@ -25,8 +25,6 @@ internal sealed partial class GridState
 
     public Table<string, ShareRow> Shares { get; } = new();
 
-    public Table<string, JournalRow> Journals { get; } = new();
-
     /// <summary>What is found by other ways than keys; it follows from the tables.</summary>
     public GridIndex Index { get; } = new();
 
@@ -40,7 +38,6 @@ internal sealed partial class GridState
         Hosts.Begin();
         Versions.Begin();
         Shares.Begin();
-        Journals.Begin();
     }
 
     public void Commit()
@@ -50,7 +47,6 @@ internal sealed partial class GridState
         Hosts.Commit();
         Versions.Commit();
         Shares.Commit();
-        Journals.Commit();
     }
 
     public void Undo()
@@ -60,7 +56,18 @@ internal sealed partial class GridState
         Hosts.Undo();
         Versions.Undo();
         Shares.Undo();
-        Journals.Undo();
+    }
+
+    /// <summary>Replaces all rows.</summary>
+    public void Reset(
+        IReadOnlyCollection<JobRow> jobs, IReadOnlyCollection<WorkUnit> units, IReadOnlyCollection<HostRow> hosts,
+        IReadOnlyCollection<VersionRow> versions, IReadOnlyCollection<ShareRow> shares)
+    {
+        Jobs.Reset(jobs, job => job.Setup.JobId);
+        Units.Reset(units, unit => unit.Key);
+        Hosts.Reset(hosts, host => host.Key.HostId);
+        Versions.Reset(versions, version => version.Application);
+        Shares.Reset(shares, share => share.Project);
     }
 
     /// <summary>Finds a result by its name; null where its job, its run or its unit is no longer here.</summary>

@@ -7,6 +7,13 @@ namespace Pipeline.Grid.State;
 internal sealed record HostRow(HostKey Key, HostFacts Facts, DateTimeOffset RegisteredAt)
 {
     public DateTimeOffset LastContactAt { get; init; }
+
+    /// <summary>When it has last registered again with other facts; null if it never has.</summary>
+    public DateTimeOffset? UpdatedAt { get; init; }
+
+    /// <summary>Orders its registrations, which journals may merge in any order.</summary>
+    public DateTimeOffset FactsAt => UpdatedAt ?? RegisteredAt;
+
     public bool Banned { get; init; }
 
     /// <summary>In millionths.</summary>

@@ -45,7 +45,7 @@ internal sealed class JobIndex
     private void PutUnsent(WorkUnit? old, WorkUnit? now, int number)
     {
         var (was, isNow) = (Queue(old), Queue(now));
-        if (was == isNow && old?.Lease == now?.Lease && ReferenceEquals(old?.Setup, now?.Setup))
+        if (was == isNow && old?.Journal == now?.Journal && ReferenceEquals(old?.Setup, now?.Setup))
             return;
         if (was != 0)
             PutUnsent(old!, number, queue: 0);
@@ -55,9 +55,9 @@ internal sealed class JobIndex
 
     private void PutUnsent(WorkUnit unit, int number, int queue)
     {
-        var key = $"{string.Join(',', unit.Setup.Files)} {unit.Lease?.Journal}";
+        var key = $"{string.Join(',', unit.Setup.Files)} {unit.Journal}";
         if (!_unsent.TryGetValue(key, out var units))
-            _unsent[key] = units = new UnsentUnits(unit.Setup.Files, unit.Lease?.Journal);
+            _unsent[key] = units = new UnsentUnits(unit.Setup.Files, unit.Journal);
         Put(units.Fresh, number, queue == 1);
         Put(units.Begun, number, queue == 2);
         if (units.Fresh.Count + units.Begun.Count == 0)

@@ -29,7 +29,7 @@ internal sealed class Table<TKey, TRow>(Action<TRow?, TRow?>? changed = null)
     }
 
     /// <summary>Makes these its only rows. The indexes are updated only for those that differ.</summary>
-    public void Reset(IReadOnlyList<TRow> rows, Func<TRow, TKey> keyOf)
+    public void Reset(IReadOnlyCollection<TRow> rows, Func<TRow, TKey> keyOf)
     {
         foreach (var row in rows.Where(row => !ReferenceEquals(row, Find(keyOf(row)))))
             Set(keyOf(row), row);

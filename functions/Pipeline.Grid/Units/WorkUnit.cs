@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Grid.Units;
 
@@ -22,8 +23,9 @@ internal sealed record WorkUnit(string JobId, UnitSetup Setup)
     /// <summary>What a valid result of it earns, in millionths; set with the canonical result.</summary>
     public long Grant { get; init; }
 
-    /// <summary>Null if its results are sent by commits to the log.</summary>
-    public UnitLease? Lease { get; init; }
+    /// <summary>The journal that has leased it, as far as a journal's view knows. The log has no leases.</summary>
+    [JsonIgnore]
+    public string? Journal { get; init; }
 
     /// <summary>Nothing will change what the job gets of it.</summary>
     public bool IsOver => Canonical is not null || Error != UnitError.None;

@@ -9,16 +9,17 @@ using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Grid.Journaling;
 
-/// <summary>The scheduler of one of several instances. Its clock stands still, so it merges no journal in the background.</summary>
+/// <summary>The scheduler of one of several instances. Its clock stands still, so it merges its journal only while it is quiet.</summary>
 internal sealed class GridInstance : IAsyncDisposable
 {
     private readonly GridShards _shards;
 
-    public GridInstance(MemoryStore objects)
+    public GridInstance(MemoryStore objects, Topology? topology = null)
     {
         var settings = new GridSettings();
         Store = new StorageClient(objects);
-        _shards = new GridShards(Store, settings, new GridWakeups(Clock), Clock, NullLogger<GridShards>.Instance, Topology.Distributed);
+        _shards = new GridShards(
+            Store, settings, new GridWakeups(Clock), Clock, NullLogger<GridShards>.Instance, topology ?? Topology.Distributed);
         Scheduler = new GridScheduler(_shards, settings, Clock);
     }
 
@@ -28,15 +29,18 @@ internal sealed class GridInstance : IAsyncDisposable
 
     public GridScheduler Scheduler { get; }
 
-    /// <summary>Makes as many calls as open a journal.</summary>
+    /// <summary>Makes as many calls as make it lease units ahead, and merge its journal only as its clock advances.</summary>
     public async Task MakeBusyAsync()
     {
-        for (var call = 0; call < CallRouter.BusyCalls; call++) await Scheduler.HasJobsAsync(GridRuns.Host(0), default);
+        for (var call = 0; call < CallRate.BusyCalls; call++) await Scheduler.HasJobsAsync(GridRuns.Host(0), default);
     }
 
     /// <inheritdoc cref="JournalMerging.ExecuteMergedAsync"/>
     public async Task<T> ExecuteAsync<T>(Func<GridTransaction, T> decide) =>
         await (await _shards.AllAsync(default))[0].ExecuteMergedAsync(decide, default);
+
+    public Task OpenJobAsync(int units) => ExecuteAsync(t => JobCommands.OpenJob(t, GridRuns.Job())
+        && JobCommands.AddUnits(t, "job", "r1", 0, [], [.. Enumerable.Range(0, units).Select(number => GridRuns.Unit(number))]));
 
     public Task<Tally> TallyAsync() => ExecuteAsync(t => t.State.TallyOf(t.State.Jobs.Find("job")!));
 

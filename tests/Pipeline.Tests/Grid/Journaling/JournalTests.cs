@@ -1,5 +1,7 @@
+using Pipeline.Grid.Journaling;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Grid.Units;
+using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
 
@@ -28,11 +30,9 @@ public sealed class JournalTests : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(new[] { _one, _other, _quiet }.Select(instance => instance.DisposeAsync().AsTask()));
 
     [Fact]
-    public async Task Calls_OnBusyInstancesWithLeasedUnits_WriteOnlyTheirOwnJournals()
+    public async Task Calls_OnBusyInstances_WriteOnlyTheirOwnJournals()
     {
         await OpenJobAsync(units: 10);
-        await _one.RequestAsync(0);
-        await _other.RequestAsync(1);
         var (ofOne, ofOther) = (RecordWrites(_one), RecordWrites(_other));
 
         await _one.RegisterAsync(100);
@@ -53,6 +53,7 @@ public sealed class JournalTests : IAsyncLifetime
         await _other.ReportAsync(0, task);
         await _one.ReportAsync(0, task);
 
+        Assert.Equal(1, await _quiet.ExecuteAsync(t => t.State.Jobs.Find("job")!.Reported));
         Assert.Equal(ReportAnswer.Known, await _quiet.ReportAsync(0, task));
         Assert.Equal(1, await _quiet.ExecuteAsync(t => t.State.Jobs.Find("job")!.Reported));
     }
@@ -79,21 +80,48 @@ public sealed class JournalTests : IAsyncLifetime
         _quiet.Clock.Advance(TimeSpan.FromSeconds(21));
 
         Assert.NotNull(await _quiet.RequestAsync(1));
-        Assert.Empty(JournalFiles());
         Assert.Null(await _one.RequestAsync(2));
         Assert.True(await _quiet.TallyAsync() is { Initial: 1, InProgress: 1 });
+        await Poll.ValueAsync(JournalFiles, files => files.Count <= 1);
+    }
+
+    [Fact]
+    public async Task Task_WhoseWriteFailedBeforeItsJournalWasSealed_IsNotMerged()
+    {
+        await OpenJobAsync(units: 1);
+        await _one.RequestAsync(0);
+        _one.Store.Before = call => IsWriteOf(call, "/journals/") ? throw new IOException("The connection broke.") : Task.CompletedTask;
+        await Assert.ThrowsAsync<IOException>(() => _one.RequestAsync(1));
+        _quiet.Store.Before = call => IsWriteOf(call, "/log/") ? throw new IOException("The connection broke.") : Task.CompletedTask;
+        _quiet.Clock.Advance(TimeSpan.FromSeconds(21));
+        var task = await _quiet.RequestAsync(2);
+        var commits = Files("/log/").Count;
+
+        await Poll.ValueAsync(() =>
+        {
+            _one.Clock.Advance(TimeSpan.FromSeconds(1));
+            return Files("/log/").Count;
+        }, now => now > commits);
+
+        Assert.Equal(["host0", "host2"], await _other.ExecuteAsync(t => t.State.Units.Rows.Single().Results.Select(one => one.HostId)));
+        Assert.Equal(ReportAnswer.Accepted, await _other.ReportAsync(2, task));
+
+        static bool IsWriteOf(StorageRequest call, string folder) => call.IsChange && call.Path.Contains(folder, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Journal_CreatedAgainByALateRequest_StaysClosed()
     {
-        var empty = await Task.WhenAll(JournalFiles().Select(path => _objects.ReadAllAsync("grid", path, default)));
-        var paths = JournalFiles();
+        var path = Assert.Single(JournalFiles());
+        var late = await _objects.ReadAllAsync("grid", path, default);
+        await OpenJobAsync(units: 1);
+        await _one.RequestAsync(0);
         _quiet.Clock.Advance(TimeSpan.FromSeconds(21));
-        await _quiet.RegisterAsync(100);
-        foreach (var path in paths)
-            await _objects.WriteAsync("grid", path, new MemoryStream(empty.MinBy(file => file.Length)!), WriteCondition.IfAbsent, default);
+        Assert.NotNull(await _quiet.RequestAsync(1));
+        await _quiet.TallyAsync();
+        await _objects.WriteAsync("grid", path, new MemoryStream(late), WriteCondition.IfAbsent, default);
 
+        Assert.Null(await _one.RequestAsync(2));
         await _one.RegisterAsync(101);
 
         Assert.NotNull(await _quiet.Scheduler.HostAsync(GridRuns.Host(101), default));
@@ -134,20 +162,49 @@ public sealed class JournalTests : IAsyncLifetime
     {
         await OpenJobAsync(units: 1);
         await _one.RequestAsync(0);
+        var path = Assert.Single(JournalFiles());
+        Assert.Null(await _quiet.RequestAsync(1));
 
         await Poll.UntilAsync(async () =>
         {
             await _one.MakeBusyAsync();
             _one.Clock.Advance(TimeSpan.FromSeconds(1));
-            return await _quiet.ExecuteAsync(t => t.State.Units.Rows.Single().Lease);
-        }, lease => lease is null);
+            return JournalFile.Parse(await _objects.TryReadAllAsync("grid", path, default) ?? "{}"u8.ToArray()).Header;
+        }, header => header.Leases is null);
 
-        Assert.Equal(2, JournalFiles().Count);
+        Assert.NotNull(await _quiet.RequestAsync(1));
         await Poll.ValueAsync(() =>
         {
             _one.Clock.Advance(TimeSpan.FromSeconds(16));
-            return JournalFiles().Count;
-        }, files => files == 1);
+            _quiet.Clock.Advance(TimeSpan.FromSeconds(1));
+            return JournalFiles();
+        }, files => files.Count == 0);
+    }
+
+    [Fact]
+    public async Task Facts_ThatJournalsMergeOutOfOrder_AreTheLatest()
+    {
+        await _other.Scheduler.HostAsync(GridRuns.Host(0), default);
+        await _other.Scheduler.RegisterHostAsync(GridRuns.Host(0), GridRuns.Facts with { Cores = 2 }, default);
+        await _quiet.ExecuteAsync(_ => true);
+        await _quiet.Scheduler.RegisterHostAsync(GridRuns.Host(0), GridRuns.Facts with { Cores = 8 }, default);
+
+        await Poll.ValueAsync(JournalFiles, files => files.Count == 2);
+
+        Assert.Equal(8, await _quiet.ExecuteAsync(t => t.State.Hosts.Find("host0")!.Facts.Cores));
+    }
+
+    [Fact]
+    public async Task Journals_OfAStoppedCluster_AreMergedByASingleProcess()
+    {
+        await OpenJobAsync(units: 1);
+        await _one.ReportAsync(0, await _one.RequestAsync(0));
+
+        await using var single = new GridInstance(_objects, Topology.SingleProcess);
+
+        Assert.NotNull(await single.RequestAsync(1));
+        Assert.True(await single.TallyAsync() is { Initial: 1, InProgress: 1 });
+        Assert.Empty(JournalFiles());
     }
 
     [Theory]
@@ -190,12 +247,13 @@ public sealed class JournalTests : IAsyncLifetime
         return paths;
     }
 
-    private List<string> JournalFiles() => [.. _objects.Paths("grid").Where(path => path.Contains("/journals/", StringComparison.Ordinal))];
+    private List<string> JournalFiles() => Files("/journals/");
+
+    private List<string> Files(string folder) => [.. _objects.Paths("grid").Where(path => path.Contains(folder, StringComparison.Ordinal))];
 
     private async Task OpenJobAsync(int units)
     {
-        await _quiet.ExecuteAsync(t => JobCommands.OpenJob(t, GridRuns.Job())
-            && JobCommands.AddUnits(t, "job", "r1", 0, [], [.. Enumerable.Range(0, units).Select(number => GridRuns.Unit(number))]));
+        await _quiet.OpenJobAsync(units);
         // The others read the log, as they do every second.
         await Task.WhenAll(_one.TallyAsync(), _other.TallyAsync());
     }
