@@ -48,7 +48,8 @@ internal sealed class TableState
     /// <summary>The name under which <see cref="Needed"/> and <see cref="CurrentRows.Sql"/> read states.</summary>
     public static string Rows { get; } = SplitNames.Block(0);
 
-    private bool HasCopies => Tables.Any(table => table.Identity == RowIdentity.Values);
+    /// <summary>Whether a source retracts rows, by states that cancel out.</summary>
+    public bool HasCopies => Tables.Any(table => table.Identity == RowIdentity.Values);
 
     private string Pane => SplitNames.Group(_keys.Count);
 

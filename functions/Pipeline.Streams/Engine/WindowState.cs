@@ -13,7 +13,7 @@ internal sealed class WindowState : IDisposable
     /// <summary>Merging is not worth it for fewer rows.</summary>
     private const long FewRows = 20_000;
 
-    /// <summary>Each output of running totals reads and copies all their states, so these are merged sooner.</summary>
+    /// <summary>Each output of running totals reads and copies all their states, so these are merged sooner. So are retractions.</summary>
     private const long FewTotals = 2_000;
 
     /// <summary>To write so few takes as long as to write one.</summary>
@@ -261,7 +261,7 @@ internal sealed class WindowState : IDisposable
     /// <summary>Merges the rows that are in files, if there are many more than groups.</summary>
     public void MergeIfWorthwhile()
     {
-        var few = _window.Kind == StreamWindowKind.Always && _plan.Table is null ? FewTotals : FewRows;
+        var few = _window.Kind == StreamWindowKind.Always && _plan.Table is null or { HasCopies: true } ? FewTotals : FewRows;
         if ((Rows > few && Rows > 2 * _mergedRows) || _forgotten > MaxForgotten)
         {
             Merge();

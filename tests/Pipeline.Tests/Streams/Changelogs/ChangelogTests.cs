@@ -1,4 +1,5 @@
 using System.Net;
+using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
@@ -132,6 +133,7 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
         }
 
         Assert.Equal("500:2200:2200", await _app.RunAsync("select count(*), min(worth), max(worth) from worth"));
+        Assert.Equal(1_000, await CountCompactedStatesAsync("worth"));
     }
 
     [Theory]
@@ -241,5 +243,26 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
                 Assert.IsType<Reply.Done>(await session.SendAsync(HttpMethod.Post, "subjects/forget", """{ "match": ["k=key1"] }"""));
                 break;
         }
+    }
+
+    // The rows that a stream has of its sources after a restart or a compaction.
+    private async Task<long> CountCompactedStatesAsync(string name)
+    {
+        var host = _app.Cluster.AnyHost();
+        var (states, stream) = (host.Get<StateStore>(), (await host.Get<StreamService>().FindActiveAsync(name, default))!);
+        using var folder = TaskFolder.Create();
+        var (options, rows) = (new StreamTaskOptions { Folder = folder.Path }, 0L);
+        foreach (var place in await states.PlacesAsync(name, stream.Definition.Generation, default))
+        {
+            var (state, _) = await states.LoadAsync(place, default);
+            if (!state.RowFiles().Any()) continue;
+            var snapshot = await host.Get<StateCompactor>().SnapshotAsync(place, state, stream.Query, options, default);
+            var file = await states.CopyAsync(snapshot!, folder, default);
+            using var session = DuckDbSession.Open(new DuckDbSessionOptions());
+            rows += session.Read(
+                $"SELECT count({WindowSql.Batch}) FROM read_parquet({SqlText.File(file)})", row => row.Read() ? row.GetInt64(0) : 0);
+        }
+
+        return rows;
     }
 }
