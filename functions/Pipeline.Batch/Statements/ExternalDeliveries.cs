@@ -50,15 +50,22 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         Store(record with { ChangedHash = hash == record.Hash ? null : hash, Bytes = file.Length });
     }
 
+    /// <summary>Those of some new files that <see cref="RecordMovesAsync"/> would read.</summary>
+    public List<ObjectInfo> FindPossibleMoves(List<ObjectInfo> files, List<ObjectInfo> changed)
+    {
+        if (_options.Duplicates == LoadPolicy.Allow) return [];
+        var present = listing.Files.Except(changed).Select(NameOf);
+        return SimilarTo([.. _records.Values.ExceptBy(present, one => one.Name)], files);
+    }
+
     /// <summary>Records and returns those of some new files whose rows the table has under a former name.</summary>
     /// <param name="files">The new files.</param>
     /// <param name="changed">The files with other content than was loaded, which may have moved.</param>
     /// <param name="ct">Cancels the reads.</param>
-    public async Task<HashSet<ObjectInfo>> RecordMovesAsync(List<ObjectInfo> files, IEnumerable<ObjectInfo> changed, CancellationToken ct)
+    public async Task<HashSet<ObjectInfo>> RecordMovesAsync(List<ObjectInfo> files, List<ObjectInfo> changed, CancellationToken ct)
     {
-        if (_options.Duplicates == LoadPolicy.Allow) return [];
-        var replaced = changed.Select(NameOf).ToHashSet();
-        var candidates = SimilarTo([.. _records.Values.ExceptBy(listing.Files.Select(NameOf).Except(replaced), one => one.Name)], files);
+        var (candidates, replaced) = (FindPossibleMoves(files, changed), changed.Select(NameOf).ToHashSet());
+        if (candidates.Count == 0) return [];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
         await Parallel.ForEachAsync(candidates, parallel, async (file, token) => await HashAsync(file, token));
         var matcher = new ContentMatcher(table, async old => replaced.Contains(old.Name) || await IsGoneAsync(old, ct));
@@ -73,6 +80,38 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         return [.. moves.Values.Select(delivery => delivery.File)];
     }
 
+    /// <summary>Records files that were loaded before version 1.5, so that they are known when they move.</summary>
+    /// <param name="files">The files that are as they were loaded.</param>
+    /// <param name="lenient">Reads them although the table's columns have changed since.</param>
+    /// <param name="ct">Cancels the reads.</param>
+    /// <returns>How many are left for the next run.</returns>
+    public async Task<int> BackfillAsync(IEnumerable<ObjectInfo> files, LoadSchema lenient, CancellationToken ct)
+    {
+        var due = files.Where(file => RecordOf(file) is null).OrderByDescending(file => file.LastModified)
+            .Take(FileRecords.MaxRecords - _records.Count).ToList();
+        var taken = due.TakeWhile(new BackfillBudget().TryTake).ToList();
+        foreach (var some in taken.Chunk(ParallelFiles))
+        {
+            foreach (var record in await Task.WhenAll(some.Select(IdentifyAsync))) Store(record);
+        }
+
+        return due.Count - taken.Count;
+
+        async Task<FileRecord> IdentifyAsync(ObjectInfo file)
+        {
+            var record = NewRecord(file, rows: 0) with { At = file.LastModified };
+            try
+            {
+                var (delivery, footer) = await ReadAsync(file, lenient, ct);
+                return record with { Rows = footer.Rows, Hash = delivery.Hash };
+            }
+            catch (StorageException e) when (FileValidator.IsOfFile(e))
+            {
+                return record with { Notes = "It was loaded before version 1.5, and can no longer be read as the table's rows." };
+            }
+        }
+    }
+
     /// <summary>Records the other files of a run.</summary>
     /// <param name="files">Those that it would load.</param>
     /// <param name="bad">Those that it skips, with the reasons. It gains those that are rejected here.</param>
@@ -85,7 +124,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         {
             try
             {
-                var (delivery, footer) = await ReadAsync(file, ct);
+                var (delivery, footer) = await ReadAsync(file, schema, ct);
                 read[delivery] = Describe(delivery, footer);
             }
             catch (IncompatibleColumnsException e) when (skipsBadFiles)
@@ -190,9 +229,9 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     }
 
     // The footer has the file's own columns, and those of its partition folders.
-    private async Task<(Delivery Delivery, ParquetFooter Footer)> ReadAsync(ObjectInfo file, CancellationToken ct)
+    private async Task<(Delivery Delivery, ParquetFooter Footer)> ReadAsync(ObjectInfo file, LoadSchema columns, CancellationToken ct)
     {
-        var rows = await schema.DescribeAsync([file], ct);
+        var rows = await columns.DescribeAsync([file], ct);
         var planned = rows.Files[0];
         var (delivery, footer) = RowFileVersion.Is(planned.Object.ETag) && !IsNetCdf(file)
             ? await ConvertAsync(file, RowFileVersion.Parse(planned.Object.ETag), ct)

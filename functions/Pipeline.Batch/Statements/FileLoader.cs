@@ -50,9 +50,10 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var mayStoreNames = (await tables.Pseudonyms.FindAsync(target, ct)).Columns.Count == 0;
         var deliveries = mayStoreNames && log is not null ? new ExternalDeliveries(datasets, log, listing, schema) : null;
         var readsFirst = deliveries is { ReadsFirst: true };
-        var pending = listing.Files
+        var isPending = listing.Files
             .Select(file => new SourceFile(file, FilePositions.Of(file, log), deliveries?.IsUndecided(file) == true))
-            .Where(file => file.Position.From != file.Position.To).ToList();
+            .ToLookup(file => file.Position.From != file.Position.To);
+        var pending = isPending[true].ToList();
 
         var notices = new List<string>();
         if (listing.Files.Count == 0) notices.Add($"'{source.Name}' has no files. If it should, check the path, which is case-sensitive.");
@@ -61,10 +62,18 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var loaded = pending.FindAll(file => file.IsNew).ConvertAll(file => file.Object);
         if (IsForJob && deliveries is not null)
         {
-            var moved = await deliveries.RecordMovesAsync(loaded, changed.Select(file => file.Object), ct);
+            var moved = await deliveries.RecordMovesAsync(loaded, changed.ConvertAll(file => file.Object), ct);
             if (loaded.RemoveAll(moved.Contains) > 0) notices.Add(DescribeMoves(moved));
             pending.RemoveAll(file => moved.Contains(file.Object) && deliveries.IsUndecided(file.Object));
             await RecordVersionsAsync(pending, [.. changed], deliveries, ct);
+            var lenient = new LoadSchema(datasets, source.Name, listing, into with { AddsColumns = true, NeedsAllColumns = false });
+            if (await deliveries.BackfillAsync(isPending[false].Select(file => file.Object), lenient, ct) is > 0 and var left)
+                notices.Add($"Loaded files without a hash: {SqlText.Number(left)}. Run the statement again before you rename any.");
+        }
+        else if (deliveries is not null)
+        {
+            // A moved file need not fit the table's columns of today, and only the job can tell it from a new one.
+            loaded = [.. loaded.Except(deliveries.FindPossibleMoves(loaded, changed.ConvertAll(file => file.Object)))];
         }
 
         if (load.OnChange == ChangedFiles.Append) loaded.AddRange(changed.Select(file => file.Object));

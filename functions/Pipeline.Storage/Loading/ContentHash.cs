@@ -4,7 +4,7 @@ using Pipeline.Storage.NetCdf;
 
 namespace Pipeline.Storage;
 
-/// <summary>Identifies the content of a delivered file by the first half of a SHA-256.</summary>
+/// <summary>Identifies the content of a delivered file by 128 bits of SHA-256.</summary>
 internal static class ContentHash
 {
     // A larger Parquet file joins its table without being read.
@@ -30,15 +30,14 @@ internal static class ContentHash
     public static async Task<string> OfFileAsync(string file, string path, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = new byte[1 << 16];
+        using var hash = new BlockHash();
         await foreach (var (unpacked, _) in Packed.OpenAllAsync(file, path, folder, ct))
         {
             await using var content = PortableFile.OpenRead(unpacked);
-            while (await content.ReadAsync(buffer, ct) is > 0 and var read) hash.AppendData(buffer, 0, read);
+            await hash.AppendAsync(content, ct);
         }
 
-        return Shorten(hash.GetHashAndReset());
+        return hash.Finish();
     }
 
     /// <summary>Whether the hash of a file covers all its bytes, and not only a Parquet footer or some blocks.</summary>

@@ -8,8 +8,10 @@ internal sealed class HashBackfill(DatasetCatalog catalog, TableCommitter tables
 {
     private const int ParallelFiles = 4;
 
-    private long _bytesLeft = 256L << 20;
-    private int _filesLeft = 1_000;
+    // To read more would hold up the sweep for minutes.
+    private const long MaxTextBytes = 4L << 30;
+
+    private readonly BackfillBudget _budget = new();
 
     /// <summary>Returns false if files are left for the next sweep.</summary>
     public async Task<bool> RunAsync(ArrivalFolder folder, CancellationToken ct)
@@ -17,13 +19,13 @@ internal sealed class HashBackfill(DatasetCatalog catalog, TableCommitter tables
         if (folder.Table is not { } table || !TableRules.IsMaintained(table) || table.Files.Count == 0) return true;
         var records = FileRecords.Of(table);
         var blobs = folder.Delivered.Except(folder.Ready).Except(folder.Importing.Select(one => one.File))
-            .Where(file => IsHashedWhole(file) && records.GetValueOrDefault(Delivery.NameOf(file.Path))?.Hash is null).ToList();
+            .Where(file => CanHash(file) && records.GetValueOrDefault(Delivery.NameOf(file.Path))?.Hash is null).ToList();
         if (blobs.Count == 0 || records.Count >= FileRecords.MaxRecords) return true;
 
         var unhashed = await FileRecords.WithoutHashAsync(catalog.Store, table, ct);
         var due = blobs.Where(file => unhashed.ContainsKey(Delivery.NameOf(file.Path))).OrderByDescending(file => file.LastModified)
             .Take(FileRecords.MaxRecords - records.Count).ToList();
-        var taken = due.TakeWhile(TryTake).ToList();
+        var taken = due.TakeWhile(_budget.TryTake).ToList();
         var hashes = new Dictionary<string, string>();
         foreach (var some in taken.Chunk(ParallelFiles))
         {
@@ -35,21 +37,19 @@ internal sealed class HashBackfill(DatasetCatalog catalog, TableCommitter tables
         return taken.Count == due.Count;
     }
 
-    // The hash of a larger text file depends on how its import has divided it.
-    private static bool IsHashedWhole(ObjectInfo file) => ArrivalFolder.IsCandidate(file.Path) && !DatasetUploads.IsRenamed(file.Path)
-        && (DatasetFolders.IsDataFile(file.Path) || (TableFile.MayBe(file.Path) && file.Length <= ImportActivities.PartBytes));
-
-    private bool TryTake(ObjectInfo file)
-    {
-        if (_bytesLeft <= 0 || _filesLeft == 0) return false;
-        if (ContentHash.IsExact(file)) _bytesLeft -= file.Length;
-        _filesLeft--;
-        return true;
-    }
+    private static bool CanHash(ObjectInfo file) => ArrivalFolder.IsCandidate(file.Path) && !DatasetUploads.IsRenamed(file.Path)
+        && (DatasetFolders.IsDataFile(file.Path) || (TableFile.MayBe(file.Path) && file.Length <= MaxTextBytes));
 
     private async Task<string> HashAsync(ObjectInfo file, CancellationToken ct)
     {
         if (DatasetFolders.IsDataFile(file.Path)) return await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, file, ct);
+        // It may be larger than the disk.
+        if (file.Length > ImportActivities.PartBytes && !Packed.Is(file.Path, out _))
+        {
+            return await BlockHash.OfRangeAsync(
+                (offset, block) => catalog.Store.ReadRangeAsync(file.Container, file.Path, offset, block, file.ETag, ct), 0, file.Length);
+        }
+
         using var folder = TaskFolder.Create();
         await RowFiles.DownloadAsync(catalog.Store, file.Path, file.ETag, file.Length, folder.File("rows"), ct);
         try

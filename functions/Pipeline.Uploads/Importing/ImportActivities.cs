@@ -12,7 +12,7 @@ public sealed class ImportActivities(
     internal const long PartBytes = 128L << 20;
 
     // The last row of a part may be this much longer.
-    private const int Slack = 1 << 20;
+    private const int Slack = BlockHash.BlockBytes;
 
     /// <summary>Finds the files that wait, and divides the large ones.</summary>
     [Function(nameof(PlanImport))]
@@ -164,7 +164,7 @@ public sealed class ImportActivities(
             var (parquet, facts) = await TableFile.ConvertAsync(local, file.Path, file.Options, folder, ct, known);
             parquet = await HideAsync(parquet);
             var written = await WriteAsync(parquet, part.Target(file.Path), ct);
-            await SaveFindingsAsync(facts.Warnings);
+            await SaveFindingsAsync(await ContentHash.OfFileAsync(local, file.Path, ct), facts.Warnings);
             return new ImportReport(written, file.Length, 0, file.Length)
             {
                 HasHint = facts.Hint is not null,
@@ -172,7 +172,7 @@ public sealed class ImportActivities(
             };
         }
 
-        await SaveFindingsAsync([]);
+        await SaveFindingsAsync(await HashPartAsync(file, part.Part, local, ct), []);
         var target = folder.File("part.parquet");
         // The next part's range starts one byte before this one's ends.
         var converted = file.Layout is null
@@ -183,14 +183,28 @@ public sealed class ImportActivities(
         var warnings = part.Part == 0 ? file.Warnings : null;
         return new ImportReport(rows, to - from, from + start, from + end) { HasHint = warnings is not null, Warnings = warnings };
 
-        async Task SaveFindingsAsync(IReadOnlyList<string> found)
+        async Task SaveFindingsAsync(string hash, IReadOnlyList<string> found)
         {
-            var hash = await ContentHash.OfFileAsync(local, file.Path, ct);
             if (hidden.Count > 0) hash = await pseudonyms.KeyAsync(hash, ct);
             await WorkflowFiles.WriteAsync(store, part.FindingsPath(), new PartFindings(hash, found), ct);
         }
 
         async Task<string> HideAsync(string parquet) => hidden.Count == 0 ? parquet : await pseudonyms.ReplaceAsync(parquet, file.Path, hidden, folder, ct);
+    }
+
+    // The local copy lacks the header, and its slack has the rest of the last block.
+    private async Task<string> HashPartAsync(ImportFile file, int part, string local, CancellationToken ct)
+    {
+        var (from, to) = file.Range(part);
+        await using var copy = PortableFile.OpenRead(local);
+        return await BlockHash.OfRangeAsync(ReadBlockAsync, part == 0 ? 0 : file.Range(part - 1).To, to);
+
+        async Task<int> ReadBlockAsync(long offset, Memory<byte> block)
+        {
+            if (offset < from) return await store.ReadRangeAsync(DatasetFolders.Container, file.Path, offset, block, file.ETag, ct);
+            copy.Position = offset - from;
+            return await copy.ReadAtLeastAsync(block, block.Length, throwOnEndOfStream: false, ct);
+        }
     }
 
     private async Task CopyAsync(ImportFile file, long from, long to, string target, CancellationToken ct)

@@ -72,12 +72,14 @@ internal sealed class ImportCommitter(
         var parts = new List<PartFindings>();
         foreach (var part in PartsOf(file))
             parts.Add(await WorkflowFiles.FindAsync<PartFindings>(Store, part.FindingsPath(), ct) ?? new PartFindings(null, []));
-        var hash =
-            parts.Select(part => part.Hash).Aggregate((all, next) => all is null || next is null ? null : ContentHash.Of(all + next));
-        if (hash is not null && parts.Exists(part => ContentHash.IsKeyed(part.Hash))) hash = await tables.Pseudonyms.KeyAsync(hash, ct);
+        var hash = parts.Exists(part => part.Hash is null) ? null : await CombineAsync(parts.ConvertAll(part => part.Hash!), ct);
         var blob = new ObjectInfo(DatasetFolders.Container, file.Path, file.Length, file.ETag, default);
         return _deliveries[file.Path] = new Delivery(blob, hash, [.. parts.SelectMany(part => part.Warnings)]);
     }
+
+    private async Task<string> CombineAsync(List<string> hashes, CancellationToken ct) => hashes.Exists(ContentHash.IsKeyed)
+        ? await tables.Pseudonyms.KeyAsync(hashes.Aggregate((all, next) => ContentHash.Of(all + next)), ct)
+        : hashes.Aggregate(BlockHash.Combine);
 
     private async Task CommitAsync(ImportFile[] sources, IEnumerable<Delivery> deliveries, CancellationToken ct)
     {

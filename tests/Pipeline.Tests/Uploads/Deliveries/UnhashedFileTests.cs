@@ -73,6 +73,43 @@ public sealed class UnhashedFileTests(SharedCluster shared) : IClassFixture<Shar
         Assert.Contains($"lake:{table}/{moved}:not loaded", states, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task FileOfCopyInto_ThatARunHasHashed_IsKnownUnderAnyName()
+    {
+        var (inbox, load) = (Path.Combine(shared.Cluster.Lake, "filled"), "copy into filled from 'lake:filled'");
+        Directory.CreateDirectory(inbox);
+        await File.WriteAllTextAsync(Path.Combine(inbox, "a.csv"), "shop,n,old\n1,10,x\n");
+        await _session.RunAsync("create table filled (shop int, n int, old text)", load, "alter table filled drop column old");
+        await RemoveRecordsAsync("filled");
+        await _session.RunAsync(load);
+
+        File.Move(Path.Combine(inbox, "a.csv"), Path.Combine(inbox, "first.csv"));
+        File.SetLastWriteTimeUtc(Path.Combine(inbox, "first.csv"), DateTime.UtcNow.AddDays(-1));
+
+        Assert.Equal("1:10", await _session.RunAsync(load, load, "from filled"));
+        Assert.Equal("lake:filled/first.csv:loaded", await new DeliveryFolder(shared.Cluster, "filled").StatesAsync());
+    }
+
+    [Fact, Trait("Tier", "Long")]
+    public async Task CopiedFile_ThatTasksShare_IsKnownWhenItIsRenamedOrCompressed()
+    {
+        const int Rows = 140_000;
+        var text = "n,note\n" + string.Concat(Enumerable.Range(0, Rows).Select(n => $"{n},{new string('x', 1_000)}\n"));
+        var folder = new DeliveryFolder(shared.Cluster, "large");
+        await folder.DeliverAsync("a.csv", text);
+        await RemoveRecordsAsync("large");
+        await folder.LoadAsync();
+
+        await folder.DeleteBlobAsync("a.csv");
+        await folder.DeliverAsync("b.csv", text);
+        await folder.DeleteBlobAsync("b.csv");
+        await folder.CopyAsync("c.csv.gz", DeliveryFolder.Gzip(text));
+        await folder.LoadAsync();
+
+        Assert.Equal($"{Rows}", await _session.RunAsync("select count(*) from large"));
+        Assert.Equal("c.csv.gz:loaded", await folder.StatesAsync());
+    }
+
     [Theory]
     [InlineData("a.csv", "")]
     [InlineData("shop/old/a.csv.gz", "a.csv a.csv.gz old/a.csv old/a.csv.gz shop/a.csv shop/a.csv.gz shop/old/a.csv")]
