@@ -115,6 +115,8 @@ public sealed class QueryPlanner
         var plan = await PlanAsWrittenAsync(sql, tables, largeTable, measure, cancellationToken);
         if (plan.Sql.Contains("asof", StringComparison.OrdinalIgnoreCase))
             plan = await TryRewriteAsync(plan, tables, GuardAsofJoins, cancellationToken) ?? throw AsofNulls.NeedsOn();
+        if (NullsLastExtremes.MayBeIn(plan.Sql))
+            plan = await TryRewriteAsync(plan, tables, NullsLastExtremes.RewriteIn, cancellationToken) ?? plan;
         if (!GroupedSketches.MayBeIn(plan.Sql)) return plan;
         return await TryRewriteAsync(plan, tables, GroupedSketches.RewriteIn, cancellationToken) ?? plan;
 

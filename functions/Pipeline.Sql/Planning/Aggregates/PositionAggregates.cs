@@ -24,7 +24,11 @@ internal static class PositionAggregates
     // The count tells a row whose value and key are null from no row.
     private static AggregateState RowOfExtreme(string function, string extreme, string key) => new(
         $"row of the {extreme}imum",
-        [$"{function}({AggregateState.Argument(0)}, {key})", $"{extreme}({key})", "count(*)"],
+        [
+            NullsLastExtremes.MayBeIn(function)
+                ? NullsLastExtremes.Sql(extreme, AggregateState.Argument(0), key) : $"{function}({AggregateState.Argument(0)}, {key})",
+            $"{extreme}({key})", "count(*)",
+        ],
         [$"{function}({{0}}, {{1}} {InOrder}) FILTER ({{2}} > 0)", $"{extreme}({{1}})", "sum({2})"],
         "{0}");
 
