@@ -80,15 +80,16 @@ internal sealed class DatasetReview(
     // Views find their sources by name, and what was saved from a view is open to its readers only while it is unchanged.
     private static async Task<bool> ChangesViewsAsync(AudienceChanges changes, AccessNode old, AccessNode node, CancellationToken ct)
     {
-        if (ContentOf(old) == ContentOf(node) || (old.IsMissing && !node.IsPlainView)) return false;
+        if (ContentOf(old) == ContentOf(node)) return false;
+        var (name, relations) = (Securables.Of(node.Subject)!.Name, changes.After.Check.Graph.Relations);
+        // Only a name that was used before can have views that have outlived their source.
+        var isReused = old.IsMissing && (await relations.ProbeAsync(name, ct)).MayFollowAnotherTable;
+        if (old.IsMissing && !node.IsPlainView && !isReused) return false;
         if (old.IsPlainView && (await changes.Before.IndirectReadersAsync(old.Subject)).Count > 0) return true;
         if (node.IsPlainView && (await changes.After.IndirectReadersAsync(node.Subject)).Count > 0) return true;
-        var (name, relations) = (Securables.Of(node.Subject)!.Name, changes.After.Check.Graph.Relations);
         // What was saved from a view also needs the sources of whatever view has that name now.
         if (node.IsMissing && old.IsPlainView && (await changes.Before.ClosedSourcesAsync(old.Subject)).Count > 0) return true;
-        if (old.IsMissing && (await relations.ProbeAsync(name, ct)).MayFollowAnotherTable
-            && (await changes.After.ClosedSourcesAsync(node.Subject)).Count > 0)
-            return true;
+        if (isReused && node.IsPlainView && (await changes.After.ClosedSourcesAsync(node.Subject)).Count > 0) return true;
         return (await ViewDependencies.FindAsync(relations, name, [name], ct)).Count > 0;
     }
 }

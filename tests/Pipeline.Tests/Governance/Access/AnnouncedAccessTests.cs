@@ -24,9 +24,14 @@ public sealed class AnnouncedAccessTests(ITestOutputHelper output) : GovernedApp
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task ChangeOfWhoCanRead_ByARandomStatement_IsAnnounced(int seed)
+    public Task ChangeOfWhoCanRead_ByARandomStatement_IsAnnounced(int seed) => CheckHistoryAsync(new Random(TestTier.Seed(0) + seed));
+
+    // In this history, UNDROP brings back the source of a view from which a table was saved.
+    [Fact, Trait("Tier", "Long")]
+    public Task ChangeOfWhoCanRead_ByUndrop_IsAnnounced() => CheckHistoryAsync(new Random(1_008_498_562));
+
+    private async Task CheckHistoryAsync(Random random)
     {
-        var random = new Random(TestTier.Seed(0) + seed);
         var (keeper, builder) = (await AddUserAsync("keeper"), await AddUserAsync("builder"));
         ApiUser[] readers = [await AddUserAsync("east"), await AddUserAsync("west")];
         await keeper.RunAsync(JobOf("start", $"""
