@@ -9,6 +9,9 @@ namespace Pipeline.Training;
 /// </summary>
 internal static class CenterCrop
 {
+    // Weights have Pillow's fixed-point precision. With floats, a tie may be rounded the other way in both passes.
+    private const int FractionBits = 22;
+
     public static byte[] Apply(RgbaImage image, int shorterSide, int width, int height)
     {
         var shorter = Math.Min(image.Width, image.Height);
@@ -35,33 +38,33 @@ internal static class CenterCrop
     }
 
     // For each position of the crop on an axis: the first pixel that it depends on, and the weights from there.
-    private static (int First, float[] Weights)[] TapsOf(int size, long scaledSize, int cropSize)
+    private static (int First, int[] Weights)[] TapsOf(int size, long scaledSize, int cropSize)
     {
         var step = (double)size / scaledSize;
         var (radius, offset) = (Math.Max(1, step), Math.Round((scaledSize - cropSize) / 2.0));
-        var taps = new (int, float[])[cropSize];
+        var taps = new (int, int[])[cropSize];
         for (var i = 0; i < cropSize; i++)
         {
             var centre = ((offset + i + 0.5) * step) - 0.5;
             var (first, last) = ((int)Math.Max(0, Math.Ceiling(centre - radius)), (int)Math.Min(size - 1, centre + radius));
             var weights = Enumerable.Range(first, last - first + 1).Select(pixel => radius - Math.Abs(pixel - centre)).ToArray();
             var sum = weights.Sum();
-            taps[i] = (first, Array.ConvertAll(weights, weight => (float)(weight / sum)));
+            taps[i] = (first, Array.ConvertAll(weights, weight => (int)((weight / sum * (1 << FractionBits)) + 0.5)));
         }
 
         return taps;
     }
 
-    private static uint Blend(ReadOnlySpan<uint> pixels, int stride, float[] weights)
+    private static uint Blend(ReadOnlySpan<uint> pixels, int stride, int[] weights)
     {
-        var sum = Vector128.Create(0.5f);
+        var sum = Vector128.Create(1 << (FractionBits - 1));
         for (var i = 0; i < weights.Length; i++)
         {
             var channels = Vector128.WidenLower(Vector128.WidenLower(Vector128.CreateScalar(pixels[i * stride]).AsByte()));
-            sum += Vector128.ConvertToSingle(channels.AsInt32()) * weights[i];
+            sum += channels.AsInt32() * weights[i];
         }
 
-        var rounded = Vector128.ConvertToInt32(sum).AsUInt32();
+        var rounded = Vector128.Min(sum >> FractionBits, Vector128.Create((int)byte.MaxValue)).AsUInt32();
         return Vector128.Narrow(Vector128.Narrow(rounded, default), default).AsUInt32().ToScalar();
     }
 }
