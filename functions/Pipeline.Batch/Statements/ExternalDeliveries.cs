@@ -87,6 +87,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     /// <returns>How many are left for the next run.</returns>
     public async Task<int> BackfillAsync(IEnumerable<ObjectInfo> files, LoadSchema lenient, CancellationToken ct)
     {
+        // TRUNCATE has removed the records, and replacing an empty table would not remove new ones.
+        if (table.Files.Count == 0) return 0;
         var due = files.Where(file => RecordOf(file) is null).OrderByDescending(file => file.LastModified)
             .Take(FileRecords.MaxRecords - _records.Count).ToList();
         var taken = due.TakeWhile(new BackfillBudget().TryTake).ToList();
