@@ -61,16 +61,6 @@ internal sealed class GridSweeper(IObjectStore store, GridShards shards, Validat
         }
     }
 
-    // Among thousands of requests one may well fail, and a task has only a few attempts. So each file has a second one.
-    private Task DeleteAsync(IEnumerable<string> paths, CancellationToken ct) => Concurrent.ForEachAsync(paths, async path =>
-    {
-        try
-        {
-            await store.DeleteAsync(GridFiles.Container, path, ct);
-        }
-        catch (StorageException e) when (e.MayHeal)
-        {
-            await store.DeleteAsync(GridFiles.Container, path, ct);
-        }
-    }, ct);
+    private Task DeleteAsync(IEnumerable<string> paths, CancellationToken ct) =>
+        Concurrent.ForEachAsync(paths, path => StorageRetry.OnceAsync(() => store.DeleteAsync(GridFiles.Container, path, ct)), ct);
 }

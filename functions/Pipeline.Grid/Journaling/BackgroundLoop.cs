@@ -31,7 +31,7 @@ internal sealed class BackgroundLoop
             catch (Exception e)
             {
                 if (e is not JournalClosedException && !stopping.IsCancellationRequested)
-                    logger.LogWarning(e, "The upkeep of the grid's journal has failed, and is tried again. No acknowledged call is lost.");
+                    logger.LogWarning(e, "Maintenance of the grid's journal failed, and is tried again. No acknowledged call is lost.");
             }
         }
     }

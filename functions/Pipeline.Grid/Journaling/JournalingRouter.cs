@@ -11,7 +11,7 @@ internal sealed class JournalingRouter : ICallRouter
     private const long MergedAtBytes = 1 << 20;
     private const long MaxPendingBytes = 8 << 20;
 
-    private static readonly TimeSpan s_upkeepInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_maintenanceInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
@@ -21,7 +21,7 @@ internal sealed class JournalingRouter : ICallRouter
     private readonly CallRate _rate;
     private readonly LogFollower _log;
     private readonly BackgroundLoop _merges;
-    private readonly BackgroundLoop _upkeep;
+    private readonly BackgroundLoop _maintenance;
     private readonly int _maxPending;
     private JournaledCalls? _current;
     private int _pending;
@@ -32,7 +32,7 @@ internal sealed class JournalingRouter : ICallRouter
         _log = new LogFollower(new LogReader(log, time));
         _open = () => new JournaledCalls(new Journal(shard, _log, time, _stopping), new Dispatcher(settings), _rate, wakeups, time);
         _merges = new BackgroundLoop(() => Current.Journal.MergeAsync(), logger, _stopping);
-        _upkeep = new BackgroundLoop(MaintainAsync, logger, _stopping);
+        _maintenance = new BackgroundLoop(MaintainAsync, logger, _stopping);
     }
 
     public bool SeesOtherLeases => Current.Journal.View.SeesOtherLeases;
@@ -65,7 +65,7 @@ internal sealed class JournalingRouter : ICallRouter
         {
             Interlocked.Decrement(ref _pending);
             if (Current.Journal.View.PendingBytes > (_rate.IsBusy ? MergedAtBytes : 0)) _merges.Wake();
-            ScheduleUpkeep();
+            ScheduleMaintenance();
         }
     }
 
@@ -73,27 +73,27 @@ internal sealed class JournalingRouter : ICallRouter
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await Task.WhenAll(_merges.Ended, _upkeep.Ended);
+        await Task.WhenAll(_merges.Ended, _maintenance.Ended);
         _log.Dispose();
         _stop.Dispose();
     }
 
-    private void ScheduleUpkeep()
+    private void ScheduleMaintenance()
     {
-        if (_rate.IsBusy || !Current.Journal.IsAtRest) _upkeep.Wake();
+        if (_rate.IsBusy || !Current.Journal.IsAtRest) _maintenance.Wake();
     }
 
     private async Task MaintainAsync()
     {
         try
         {
-            await Task.Delay(s_upkeepInterval, _time, _stopping);
+            await Task.Delay(s_maintenanceInterval, _time, _stopping);
             _merges.Wake();
             await Current.MaintainAsync();
         }
         finally
         {
-            ScheduleUpkeep();
+            ScheduleMaintenance();
         }
     }
 }

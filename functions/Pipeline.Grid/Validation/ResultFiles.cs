@@ -33,7 +33,7 @@ internal sealed class ResultFiles(IObjectStore store)
         var id = new ResultId(unit.JobId, job.Setup.Run, unit.Setup.Number, result.Ordinal);
         try
         {
-            var bytes = result.Content ?? await DownloadAsync(id, result, cancellationToken);
+            var bytes = result.Content ?? await StorageRetry.OnceAsync(() => DownloadAsync(id, result, cancellationToken));
             return bytes is null ? null : (bytes, application.Read(bytes));
         }
         catch (Exception e) when (e is ObjectNotFoundException or InvalidDataException)
@@ -42,20 +42,7 @@ internal sealed class ResultFiles(IObjectStore store)
         }
     }
 
-    // Among a task's hundreds of reads one may well fail, and the task has only a few attempts. So each file has a second one.
     private async Task<byte[]?> DownloadAsync(ResultId id, UnitResult result, CancellationToken ct)
-    {
-        try
-        {
-            return await DownloadOnceAsync(id, result, ct);
-        }
-        catch (StorageException e) when (e.MayHeal)
-        {
-            return await DownloadOnceAsync(id, result, ct);
-        }
-    }
-
-    private async Task<byte[]?> DownloadOnceAsync(ResultId id, UnitResult result, CancellationToken ct)
     {
         await using var file = await store.OpenReadAsync(GridFiles.Container, GridFiles.Result(id), ct);
         var bytes = new byte[result.Bytes];
