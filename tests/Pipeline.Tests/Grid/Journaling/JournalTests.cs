@@ -73,6 +73,7 @@ public sealed class JournalTests : IAsyncLifetime
     [Fact]
     public async Task Journal_OfAFrozenInstance_IsMergedAndAcknowledgesNothingMore()
     {
+        var frozen = Assert.Single(JournalFiles());
         await OpenJobAsync(units: 1);
         await _one.ReportAsync(0, await _one.RequestAsync(0));
         Assert.Null(await _quiet.RequestAsync(1));
@@ -82,7 +83,7 @@ public sealed class JournalTests : IAsyncLifetime
         Assert.NotNull(await _quiet.RequestAsync(1));
         Assert.Null(await _one.RequestAsync(2));
         Assert.True(await _quiet.TallyAsync() is { Initial: 1, InProgress: 1 });
-        await Poll.ValueAsync(JournalFiles, files => files.Count <= 1);
+        await Poll.ValueAsync(JournalFiles, files => files.Count <= 1 && !files.Contains(frozen));
     }
 
     [Fact]
