@@ -35,6 +35,19 @@ internal static class NullsLastExtremes
         return calls.Count > 0;
     }
 
+    /// <summary>An aggregation with its calls rewritten.</summary>
+    public static AggregateNode Rewrite(AggregateNode aggregate, ExpressionCompiler compiler)
+    {
+        if (!aggregate.Calls.Any(call => MayBeIn(call.Value.Text))) return aggregate;
+        return aggregate with { Calls = [.. aggregate.Calls.Select(Of)] };
+
+        Assignment Of(Assignment call)
+        {
+            var tree = compiler.Parse([call.Value.Text])[0];
+            return RewriteIn(tree, compiler.Parser) ? call with { Value = compiler.Compile(tree) } : call;
+        }
+    }
+
     // With a third argument, they return a list, and have other states.
     private static bool IsCall(JsonObject node) => node.IsExpression() && node.Objects("children").Count() == 2
         && node.Text("function_name").ToLowerInvariant() is "arg_min" + Suffix or "arg_max" + Suffix;

@@ -123,9 +123,12 @@ internal sealed class MaintainedRule(BoundStream query)
             ? root.PositionsOf(key)
             : null;
 
+    private PlanNode WithCorrectExtremes(PlanNode node) =>
+        (node is AggregateNode aggregate ? NullsLastExtremes.Rewrite(aggregate, query.Compiler) : node).MapInputs(WithCorrectExtremes);
+
     private MaintainedPlan Maintain(StatePlan states, DeltaRules rules, PlanNode root)
     {
-        var plan = rules.Plan(root, query.CanSplit);
+        var plan = rules.Plan(NullsLastExtremes.MayBeIn(query.Sql) ? WithCorrectExtremes(root) : root, query.CanSplit);
         var isOrdered = query.Root.Syntax!.Objects("modifiers").Any(modifier => modifier.Type() == "ORDER_MODIFIER");
         return new MaintainedPlan(query.Result, states.Partials, states.State, plan with { IsOrdered = isOrdered })
         {

@@ -171,7 +171,9 @@ internal sealed class StreamBinder(
         var names = string.Join(", ", read.Select((table, i) => $"{SqlText.Name(table.Name)} AS (FROM {SplitNames.Input(i)})"));
         var scans = read.Select(table => new PlanBuilder(_compiler, tables, []).BindTable(table.Name))
             .Select(scan => (scan.Plan, scan.Names.Value));
-        var text = new SqlExpr($"WITH {names} SELECT * FROM ({_compiler.PrintQuery(AsofNulls.AddTo(query.Copy(), binder.Parser))})", []);
+        var corrected = AsofNulls.AddTo(query.Copy(), binder.Parser);
+        NullsLastExtremes.RewriteIn(corrected, binder.Parser);
+        var text = new SqlExpr($"WITH {names} SELECT * FROM ({_compiler.PrintQuery(corrected)})", []);
         var output = types.ConvertAll(type => _compiler.NewColumn("", type));
         return new OpaqueNode(text, output, [.. scans]) { Syntax = query, IsWholeQuery = true };
     }

@@ -21,6 +21,21 @@ public sealed class LayeredViewTests : StreamingApp
     ];
 
     [Fact]
+    [Trait("Tier", "Long")]
+    public async Task ArgMinNullsLast_OverAUnionWhoseFirstPartHasOnlyNullKeys_GivesTheRowOfTheMinimum()
+    {
+        await SqlAsync(Clicks, PerPage, """
+            create materialized view least as select page, arg_min_nulls_last(v, i) as v from (
+                select page, null::int as i, 1 as v from per_page union all select page, 1, n from per_page) group by page
+            """);
+
+        await SendAsync(["""{"page": "a", "n": 10}"""]);
+        await SqlAsync("flush");
+
+        Assert.Equal(await App.QueryAsync("select 'a' as page, 10 as v"), await App.QueryAsync("from least"));
+    }
+
+    [Fact]
     public async Task Layers_EqualTheirQueries_UnderRandomEventsFieldsAndDefinitions()
     {
         var random = new Random(TestTier.Seed(1));

@@ -142,6 +142,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         }
 
         AsofNulls.AddTo(query, compiler.Parser);
+        NullsLastExtremes.RewriteIn(query, compiler.Parser);
         var sql = compiler.FromText(compiler.EnsureSame(query, compiler.PrintQuery(query)));
         var node = new OpaqueNode(sql, [], [.. inputs.Select(input => (input.Plan, NameScope.Unique(input.Names.Value)))]);
         var probe = SqlWriter.WithSources(node, input => ExpressionCompiler.Stub(input.Columns));

@@ -94,6 +94,7 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
 
     private AggregateNode InOnePhase(AggregateNode aggregate)
     {
+        aggregate = NullsLastExtremes.Rewrite(aggregate, compiler);
         var hasSketches = aggregate.Groups.Count > 0 && aggregate.Calls.Any(call => GroupedSketches.MayBeIn(call.Value.Text));
         return hasSketches ? aggregate with { Calls = [.. aggregate.Calls.Select(OverList)] } : aggregate;
 

@@ -34,6 +34,7 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
     [InlineData("first(any1 ORDER BY t, n), string_agg(s), list(any2), count(DISTINCT i)", 1, 0)]
     [InlineData("covar_pop(i, n), first(any1), last(s), arg_max(n, i)", 1, 0)]
     [InlineData("covar_pop(i, n), first(any1), last(s), arg_max(n, i)", 5, 1)]
+    [InlineData("list(any2), arg_min_nulls_last(n, i), arg_max_nulls_last(s, i) FILTER (n > 0)", 1, 0)]
     public Task Plan_StatesThatDoNotShrink_ShufflesRowsInTheirOrderButForSkewedKeys(string calls, int scale, int stagesWithStates) =>
         Gen.Select(ShuffleTables.Any, Gen.OneOf("k", "x", "s, li", "iv", "n"))
             .SampleAsync(TestTier.Count(6, 100), output, async c =>
