@@ -102,6 +102,18 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
 
     [Fact]
     [Trait("Tier", "Long")]
+    public async Task Refresh_OfAViewOverAClosedSource_NeedsOnlyPrivilegesOnTheView()
+    {
+        var user = new ClusterSession(Cluster, await Cluster.AddUserAsync("trader", "submitter"));
+        await _app.RunAsync(Source, Held, "revoke all on ticks from public", "grant select, modify on held to trader");
+        Cluster.ExpireCaches();
+        _app.Hubs.Append("events", 0, """{"k": "a", "n": 3, "t": "2026-01-05T08:00:00Z"}""");
+
+        Assert.Equal("a:3", await user.RunAsync("refresh materialized view held", "from held"));
+    }
+
+    [Fact]
+    [Trait("Tier", "Long")]
     public async Task Values_OfAnyType_ReachTheUpperViewUnchanged_AndItCanBeReplaced()
     {
         _app.Hubs.Append("events", 0, """{"k": "a, \"b\"", "n": 3, "t": "2026-01-05T08:00:00.000001Z"}""");
