@@ -77,12 +77,14 @@ internal sealed class AccessHistory(Random random, ApiUser admin, ApiUser keeper
         var table = Pick(_tables);
         var source = Pick(["base", .. _tables, .. _views]);
         var query = $"select id, name from {source}{Pick(["", $" where name in ('7', '{Mark}')"])}";
-        var merge = $"using ({query}) s on t.id = s.id when not matched then insert (id, name) values (s.id, s.name)";
+        // The source may be empty, and a statement that writes no row leaves its table open.
+        var rows = $"{query} union all select 1, '7'";
+        var merge = $"using ({rows}) s on t.id = s.id when not matched then insert (id, name) values (s.id, s.name)";
         await (kind switch
         {
             0 => CreateAsync(name, $"create table {name} {Pick(["", "partitioned by (name)"])} as {query}"),
             1 => CreateAsync(
-                name, $"create table {name} (id bigint, name text)", Pick([$"insert into {name} {query}", $"merge into {name} t {merge}"])),
+                name, $"create table {name} (id bigint, name text)", Pick([$"insert into {name} {rows}", $"merge into {name} t {merge}"])),
             2 => CreateAsync(
                 name, $"create table {name} as select 2::bigint as id, '' as name",
                 $"update {name} set name = (select max(name) from {source})"),
