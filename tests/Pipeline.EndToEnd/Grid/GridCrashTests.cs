@@ -72,10 +72,14 @@ public sealed class GridCrashTests(ITestOutputHelper output) : IDisposable
         using var asking = await last.ConnectAsync(root, limit.Token);
         await asking.EnsureSubmittedAsync("doomed", Spec, limit.Token);
         using var done = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
-        var end = Task.WhenAll(hosts.Select(h => h.WorkAsync(asking.BaseAddress!, () => { }, done.Token)));
-        var rows = await asking.RowsAsync("doomed", limit.Token);
+        var lasting = hosts.ConvertAll(h => h.WorkUntilCancelledAsync(asking.BaseAddress!, done.Token));
+        var result = asking.RowsAsync("doomed", limit.Token);
+        // The job would wait ten minutes for the tasks of a host that has failed.
+        await Task.WhenAny([result, .. lasting]);
         await done.CancelAsync();
-        await end;
+        await Task.WhenAll(lasting);
+        output.WriteLine($"{hosts.Sum(h => h.Reported)} reports; last errors: {string.Join(" | ", hosts.Select(h => h.LastError))}");
+        var rows = await result;
 
         var job = await asking.EndAsync("doomed", limit.Token);
         output.WriteLine($"{unfinished} of {kills} kills before the end; {hosts.Sum(h => h.Reported)} reports taken, {hosts.Sum(h => h.KnownBefore)} known before; {string.Join(", ", job.Output!.Statistics.Select(s => $"{s.Key} {s.Value}"))}");

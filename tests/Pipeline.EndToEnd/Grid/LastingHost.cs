@@ -20,6 +20,19 @@ internal sealed class LastingHost(int number, SharedWork work, bool lies)
     /// <summary>Answers that a result had been reported before: the first answer was lost with the server.</summary>
     public int KnownBefore { get; private set; }
 
+    /// <summary>Why the server was last away.</summary>
+    public string? LastError { get; private set; }
+
+    /// <summary>Works on after a 503 or a timeout, as a volunteer does.</summary>
+    public async Task WorkUntilCancelledAsync(Uri server, CancellationToken cancellationToken)
+    {
+        while (!cancellationToken.IsCancellationRequested)
+        {
+            await WorkAsync(server, () => { }, cancellationToken);
+            await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     /// <summary>Works until the server is gone or the time is up.</summary>
     public async Task WorkAsync(Uri server, Action reported, CancellationToken cancellationToken)
     {
@@ -36,9 +49,13 @@ internal sealed class LastingHost(int number, SharedWork work, bool lies)
                     await FinishAsync(client, assignment, reported, cancellationToken);
             }
         }
-        catch (Exception e) when (e is ServerAwayException or OperationCanceledException)
+        catch (ServerAwayException e)
         {
-            // The server is gone, or the test has seen enough.
+            LastError = e.Message;
+        }
+        catch (OperationCanceledException)
+        {
+            // The test has seen enough.
         }
     }
 
