@@ -1,4 +1,5 @@
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Governance;
 
@@ -28,6 +29,11 @@ internal sealed class Audiences(AccessCheck check, IEnumerable<Identity> users)
     /// <summary>The closed objects that a subject has data from.</summary>
     public async Task<List<AccessNode>> ClosedSourcesAsync(string subject) =>
         (await check.ClosedAmongAsync((await check.Graph.GetAsync(subject)).Sources)).FindAll(source => source.Subject != subject);
+
+    /// <summary>The edges from a subject and from all that it is derived from, by name.</summary>
+    public async Task<HashSet<(string Derived, string Source, ViewPath? Through)>> LineageEdgesAsync(string subject) =>
+        [.. (await check.AncestorsAsync([SourceRef.Current(subject)]))
+            .SelectMany(node => node.Sources.Select(source => (node.Subject, source.Subject, source.Through)))];
 
     /// <summary>Who can read a subject, although they have no privilege on one of its sources.</summary>
     public async Task<List<string>> IndirectReadersAsync(string subject) =>

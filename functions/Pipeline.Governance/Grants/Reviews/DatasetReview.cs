@@ -74,7 +74,10 @@ internal sealed class DatasetReview(
         return !closed.SetEquals((await changes.After.ClosedSourcesAsync(node.Subject)).Select(source => source.Subject))
             || !(await changes.Before.ReadersAsync(old.Subject)).SequenceEqual(await changes.After.ReadersAsync(node.Subject))
             // A grant opens a source by its name.
-            || (old.Subject != node.Subject && changes.After.Check.IsClosed(node));
+            || (old.Subject != node.Subject && changes.After.Check.IsClosed(node))
+            // A reader of what was derived from it may have a right to a source only along some paths, as through a view.
+            || (closed.Count > 0
+                && !(await changes.Before.LineageEdgesAsync(old.Subject)).SetEquals(await changes.After.LineageEdgesAsync(node.Subject)));
     }
 
     // Views find their sources by name, and what was saved from a view is open to its readers only while it is unchanged.
@@ -85,11 +88,13 @@ internal sealed class DatasetReview(
         // Only a name that was used before can have views that have outlived their source.
         var isReused = old.IsMissing && (await relations.ProbeAsync(name, ct)).MayFollowAnotherTable;
         if (old.IsMissing && !node.IsPlainView && !isReused) return false;
-        if (old.IsPlainView && (await changes.Before.IndirectReadersAsync(old.Subject)).Count > 0) return true;
-        if (node.IsPlainView && (await changes.After.IndirectReadersAsync(node.Subject)).Count > 0) return true;
+        if (await IsRestrictedViewAsync(changes.Before, old)) return true;
         // What was saved from a view also needs the sources of whatever view has that name now.
-        if (node.IsMissing && old.IsPlainView && (await changes.Before.ClosedSourcesAsync(old.Subject)).Count > 0) return true;
-        if (isReused && node.IsPlainView && (await changes.After.ClosedSourcesAsync(node.Subject)).Count > 0) return true;
+        if ((!old.IsMissing || isReused) && await IsRestrictedViewAsync(changes.After, node)) return true;
+        if (node.IsPlainView && (await changes.After.IndirectReadersAsync(node.Subject)).Count > 0) return true;
         return (await ViewDependencies.FindAsync(relations, name, [name], ct)).Count > 0;
     }
+
+    private static async Task<bool> IsRestrictedViewAsync(Audiences audiences, AccessNode node) =>
+        node.IsPlainView && (audiences.Check.IsClosed(node) || (await audiences.ClosedSourcesAsync(node.Subject)).Count > 0);
 }

@@ -26,9 +26,11 @@ public sealed class AnnouncedAccessTests(ITestOutputHelper output) : GovernedApp
     [MemberData(nameof(Seeds))]
     public Task ChangeOfWhoCanRead_ByARandomStatement_IsAnnounced(int seed) => CheckHistoryAsync(new Random(TestTier.Seed(0) + seed));
 
-    // In this history, UNDROP brings back the source of a view from which a table was saved.
-    [Fact, Trait("Tier", "Long")]
-    public Task ChangeOfWhoCanRead_ByUndrop_IsAnnounced() => CheckHistoryAsync(new Random(1_008_498_562));
+    [Theory, Trait("Tier", "Long")]
+    [InlineData(1_008_498_562)] // UNDROP brings back the source of a view from which a table was saved.
+    [InlineData(352_386_867)] // Such a view is replaced by one with the same readers and closed sources.
+    [InlineData(352_386_870)] // A table gets directly what it had only through a view.
+    public Task ChangeOfWhoCanRead_OfADerivedTable_IsAnnounced(int seed) => CheckHistoryAsync(new Random(seed));
 
     private async Task CheckHistoryAsync(Random random)
     {
