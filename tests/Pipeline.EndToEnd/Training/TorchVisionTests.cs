@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Samples;
 
@@ -46,5 +47,10 @@ public sealed class TorchVisionTests : IDisposable
         Assert.Single(files.Select(file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file).AsSpan(1_000)))).Distinct());
     }
 
-    private async Task RunAsync(string line) => await _sample.RunAsync(line.Split(' '));
+    // Beside other tests, training takes longer than other commands may.
+    private async Task RunAsync(string line)
+    {
+        await using var command = PipelineCommand.Start(_sample.Folder.Path, line.Split(' '));
+        (await command.EndAsync(TimeSpan.FromMinutes(6))).Expect(0);
+    }
 }
