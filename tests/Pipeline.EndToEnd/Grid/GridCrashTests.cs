@@ -18,7 +18,7 @@ public sealed class GridCrashTests(ITestOutputHelper output) : IDisposable
     private const string ReferenceFile = "genomes/tiny.fasta";
 
     private const string Spec = """
-        { "kind": "grid", "name": "crash", "application": "alignment", "delayBound": "1h", "adaptive": false,
+        { "kind": "grid", "name": "crash", "application": "alignment", "delayBound": "10m", "adaptive": false,
           "parameters": { "reference": "genomes/tiny.fasta", "readsPerUnit": 1, "reads": { "count": 120, "length": 60, "seed": 5 } } }
         """;
 
@@ -40,7 +40,7 @@ public sealed class GridCrashTests(ITestOutputHelper output) : IDisposable
     {
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));
         var kills = Kills.Of(AllKills);
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(overBlobs ? 15 : 8));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(8));
         var root = _folder.CreateSubdirectory("root").FullName;
         await using var store = await HostStore.OpenAsync(overBlobs, root);
         var reference = Path.Combine(_folder.FullName, "tiny.fasta");
@@ -74,7 +74,7 @@ public sealed class GridCrashTests(ITestOutputHelper output) : IDisposable
         using var done = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
         var lasting = hosts.ConvertAll(h => h.WorkUntilCancelledAsync(asking.BaseAddress!, done.Token));
         var result = asking.RowsAsync("doomed", limit.Token);
-        // The job would wait an hour for the tasks of a host that has failed.
+        // The job would wait ten minutes for the tasks of a host that has failed.
         await Task.WhenAny([result, .. lasting]);
         await done.CancelAsync();
         await Task.WhenAll(lasting);

@@ -30,7 +30,7 @@ public sealed class StreamCrashTests(ITestOutputHelper output) : IDisposable
     private async Task CrashAsync(bool blobs)
     {
         var random = new Random(Seeds.Next(output));
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(blobs ? 15 : 5));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(5));
         var root = _folder.FullName;
         await using var store = await HostStore.OpenAsync(blobs, root);
         var trades = new TradeStream(random.Next(), 4_200);

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Samples;
 
@@ -47,10 +46,5 @@ public sealed class TorchVisionTests : IDisposable
         Assert.Single(files.Select(file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file).AsSpan(1_000)))).Distinct());
     }
 
-    // Beside other tests, training takes longer than other commands may.
-    private async Task RunAsync(string line)
-    {
-        await using var command = PipelineCommand.Start(_sample.Folder.Path, line.Split(' '));
-        (await command.EndAsync(TimeSpan.FromMinutes(6))).Expect(0);
-    }
+    private async Task RunAsync(string line) => await _sample.RunAsync(line.Split(' '));
 }
