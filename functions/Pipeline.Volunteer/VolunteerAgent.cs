@@ -31,6 +31,7 @@ internal sealed class VolunteerAgent : IDisposable
     private readonly SemaphoreSlim _slotFreed = new(0);
     private readonly SemaphoreSlim _computing;
     private readonly Lock _taking = new();
+    private readonly List<HashSet<string>> _droppedDuringRequests = [];
     private readonly CancellationTokenSource _ending = new();
     private readonly TaskCompletionSource _fault = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ProjectTrust? _trust;
@@ -142,9 +143,8 @@ internal sealed class VolunteerAgent : IDisposable
                 if (lacking is not null)
                     _tell(new VolunteerEvent("lacking", lacking));
             }
-            var answer = await _retry.UntilAnsweredAsync(token => _client.WorkAsync(Ask(Math.Min(free, Remaining()), trusted), token), cancellationToken);
-            foreach (var signed in answer.Assignments)
-                Accept(signed);
+            var answer = await RequestTasksAsync(
+                token => _client.WorkAsync(Ask(Math.Min(free, Remaining()), trusted), token), work => work.Assignments, cancellationToken);
             if (answer.Assignments.Count > 0)
                 continue;
             if (_settings.UntilIdle && _held.IsEmpty)
@@ -167,12 +167,36 @@ internal sealed class VolunteerAgent : IDisposable
     // Tasks that may still be taken up before the wanted number of results is reached.
     private int Remaining() => _settings.Count is { } count ? count - _reported - _held.Count : int.MaxValue;
 
-    private void Accept(SignedAssignment signed)
+    // A work request and a heartbeat may bring the same task. By the time of the later response, it may be held, or reported and dropped.
+    private async Task<TResponse> RequestTasksAsync<TResponse>(
+        Func<CancellationToken, Task<TResponse>> send,
+        Func<TResponse, IReadOnlyList<SignedAssignment>> tasksOf,
+        CancellationToken cancellationToken)
     {
-        // An answer to a request and one to a heartbeat may bring the same task at the same time.
+        var dropped = new HashSet<string>(StringComparer.Ordinal);
+        lock (_taking)
+            _droppedDuringRequests.Add(dropped);
+        try
+        {
+            var response = await _retry.UntilAnsweredAsync(send, cancellationToken);
+            foreach (var signed in tasksOf(response))
+                Accept(signed, dropped);
+            return response;
+        }
+        finally
+        {
+            lock (_taking)
+                _droppedDuringRequests.Remove(dropped);
+        }
+    }
+
+    private void Accept(SignedAssignment signed, HashSet<string> dropped)
+    {
         lock (_taking)
         {
-            if (signed?.Assignment is not { } work || !GridNames.IsId(work.ResultId) || _held.Count >= MostHeld || _held.ContainsKey(work.ResultId))
+            if (signed?.Assignment is not { } work || !GridNames.IsId(work.ResultId) || _held.Count >= MostHeld)
+                return;
+            if (_held.ContainsKey(work.ResultId) || dropped.Contains(work.ResultId))
                 return;
             Live(_folder.Add(signed), Refusal(signed));
         }
@@ -315,7 +339,8 @@ internal sealed class VolunteerAgent : IDisposable
         {
             await Task.Delay(pause, _settings.Time, cancellationToken);
             var tasks = _held.Values.Take(1_000).Select(task => new TaskProgress(task.Id, task.FractionDone, task.CpuSeconds)).ToList();
-            var answer = await _retry.UntilAnsweredAsync(token => _client.HeartbeatAsync(new HeartbeatRequest(tasks), token), cancellationToken);
+            var answer = await RequestTasksAsync(
+                token => _client.HeartbeatAsync(new HeartbeatRequest(tasks), token), heartbeat => heartbeat.Resend, cancellationToken);
             if (_settings.HeartbeatEvery is null && answer.RetryAfterSeconds is { } seconds)
                 pause = TimeSpan.FromSeconds(Math.Clamp(seconds, 1, 3_600));
             foreach (var id in answer.Abort)
@@ -323,8 +348,6 @@ internal sealed class VolunteerAgent : IDisposable
                 if (_held.TryGetValue(id ?? "", out var task))
                     task.Abort();
             }
-            foreach (var signed in answer.Resend)
-                Accept(signed);
         }
     }
 
@@ -354,6 +377,8 @@ internal sealed class VolunteerAgent : IDisposable
         {
             VolunteerFolder.Remove(task);
             _held.TryRemove(task.Id, out _);
+            foreach (var dropped in _droppedDuringRequests)
+                dropped.Add(task.Id);
         }
         _slotFreed.Release();
     }

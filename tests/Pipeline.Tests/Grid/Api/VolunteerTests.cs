@@ -177,6 +177,21 @@ public sealed class VolunteerTests : IAsyncLifetime, IDisposable
         Assert.Equal(SumApplication.Result(s_input), await _server.ResultAsync(work));
     }
 
+    [Theory]
+    [InlineData("/api/grid/work")]
+    [InlineData("/api/grid/heartbeat")]
+    public async Task Response_LateWithATaskThatWasReportedSince_DoesNotRunItAgain(string route)
+    {
+        await _server.Scheduler.AddAsync(_server.Store, "u1", s_input);
+        var late = new LateAssignment(route);
+        await using var volunteer = RunningVolunteer.Start(Settings, _sum, late);
+        await volunteer.EventAsync("reported", Patience);
+        await late.DeliverAsync(Patience);
+
+        Assert.Empty(volunteer.Agent.Status.Tasks);
+        Assert.Equal((1, 20), (volunteer.Agent.Status.Reported, _sum.Steps));
+    }
+
     [Fact]
     public async Task Start_MoreTasksThanWanted_RunsThemOneAfterTheOther()
     {
