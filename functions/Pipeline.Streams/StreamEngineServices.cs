@@ -32,6 +32,7 @@ internal static class StreamEngineServices
             .AddSingleton<StepPlanner>()
             .AddSingleton<ViewSubscriptions>()
             .AddSingleton<ViewInputPlanner>()
+            .AddSingleton<LookupChanges>()
             .AddSingleton<SourceSetup>()
             .AddSingleton(provider => new HubService(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<IPartitionLog>(),

@@ -59,6 +59,10 @@ internal sealed record StreamPart(StreamPartKind Kind, string Options = "{}")
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ViewInput>? ViewInputs { get; init; }
 
+    /// <summary>A fingerprint of the files of each lookup table without a log, from when the view was created; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? LookupFolders { get; init; }
+
     /// <summary>What its own stream runs; null for the whole query.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FinalStep? FinalStep { get; init; }

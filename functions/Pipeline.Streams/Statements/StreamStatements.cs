@@ -12,7 +12,7 @@ namespace Pipeline.Streams;
 /// </summary>
 internal sealed class StreamStatements(
     PartStore store, SourcePlanner sources, DefinitionStore definitions, StreamService streams, StreamRuntime runtime, TimeProvider time,
-    ViewInputPlanner views, StepPlanner steps) : IStreamStatements
+    ViewInputPlanner views, StepPlanner steps, LookupChanges lookups) : IStreamStatements
 {
     private const int MaxAttempts = 50;
 
@@ -223,6 +223,12 @@ internal sealed class StreamStatements(
             {
                 throw PartOptions.InStatement(e, $"'{owner}' reads this {part.Noun()}. ");
             }
+        }
+
+        if (part.Kind == StreamPartKind.View)
+        {
+            var folders = replaced is null ? await lookups.FingerprintFoldersAsync(name, all, ct) : replaced.Stream!.LookupFolders;
+            part = part with { LookupFolders = folders };
         }
 
         report.Notices.AddRange(widened.SelectMany(view => view.Value.Except(all[view.Key].Stream!.Columns),

@@ -8,7 +8,7 @@ namespace Pipeline.Streams;
 /// Chooses how a stream reads live views: by their changelogs, and with the watermark of a single view if that bounds its state. If only
 /// the watermarks of their sources do, as for an interval join, it inlines their queries.
 /// </summary>
-internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService streams, DatasetCatalog datasets)
+internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService streams, LookupChanges lookups)
 {
     /// <summary>The <see cref="StreamPart.ViewInputs"/> of a view or a sink that a statement defines.</summary>
     /// <exception cref="SpecException">No stream can follow the views.</exception>
@@ -192,21 +192,8 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
     {
         if (await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct) is { Definition.Generation: > 1, Query.IsTotal: false })
             return "its query has changed";
-        foreach (var lookup in InlinedQuery.Of(view, parts).Tables.Values.Where(table => !parts.ContainsKey(table)))
-        {
-            if (await LastChangeOfAsync(lookup, ct) > parts[view].Stream!.CreatedAt) return $"its lookup table '{lookup}' has changed";
-        }
-
-        return null;
+        return await lookups.FindChangedAsync(view, parts, ct) is { } lookup ? $"its lookup table '{lookup}' has changed" : null;
     }
-
-    private async Task<DateTimeOffset?> LastChangeOfAsync(string name, CancellationToken ct) =>
-        await datasets.Relations.FindAsync(name, ct) switch
-        {
-            { Table: { } table } => table.CommittedAt,
-            PlainFolder => (await datasets.FindAsync(name, ct)).Files.Max(file => (DateTimeOffset?)file.Object.LastModified),
-            _ => null,
-        };
 
     // Null if that would not give the views' rows.
     private async Task<StreamQuery?> TryInlineAsync(string name, IReadOnlyDictionary<string, ViewDefinition> parts, CancellationToken ct)

@@ -234,18 +234,28 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         await AssertIsRejectedAsync($"create materialized view late {Total}", "its lookup table 'rates' has changed");
     }
 
-    [Fact]
+    [Theory]
     [Trait("Tier", "Long")]
-    public async Task View_ThatMustRecomputeTheOneBelow_IsRejectedOnceItsLookupFolderHasANewFile()
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task View_ThatMustRecomputeTheOneBelow_IsRejectedOnceItsLookupFolderGainsOrLosesAFile(bool deletes)
     {
-        await AddRatesAsync("first");
-        await _app.RunAsync(Source(), "create materialized view paid with (state.ttl = '1h') as "
-            + "select ticks.k, sum(n * rate) as n from ticks join rates on ticks.k = rates.k group by ticks.k");
+        const string Paid = "materialized view paid with (state.ttl = '1h') as "
+            + "select ticks.k, sum(n * rate) as n from ticks join rates on ticks.k = rates.k group by ticks.k";
+        const string Total = "with (state.ttl = '1h') as select k, sum(n) as n from paid group by k";
+        var blobs = _app.Cluster.Storage.Objects;
+        await AddRatesAsync("0");
+        await AddRatesAsync("1");
+        Send(0, 1, second: 10);
+        await _app.RunAsync(Source(), $"create {Paid}");
+        Assert.Equal("0:2", await _app.RunAsync($"create materialized view early {Total}", "flush", "from early"));
 
-        await AddRatesAsync("second");
+        if (deletes) await blobs.DeleteAsync(DatasetFolders.Container, "rates/0.parquet", default);
+        else await AddRatesAsync("2");
+        // A script that runs again repeats this statement, and the view keeps its rows.
+        await _app.RunAsync($"create or replace {Paid}");
 
-        await AssertIsRejectedAsync(
-            "create materialized view total with (state.ttl = '1h') as select k, sum(n) as n from paid group by k", "'rates' has changed");
+        await AssertIsRejectedAsync($"create materialized view late {Total}", "its lookup table 'rates' has changed");
 
         async Task AddRatesAsync(string name)
         {
@@ -253,7 +263,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
             using var duck = new DuckDb();
             duck.Run($"copy (select '{name}' as k, 2 as rate) to '{folder.File("rates.parquet")}'");
             await using var file = File.OpenRead(folder.File("rates.parquet"));
-            var blobs = _app.Cluster.Storage.Objects;
             await blobs.WriteAsync(DatasetFolders.Container, $"rates/{name}.parquet", file, WriteCondition.None, default);
         }
     }
