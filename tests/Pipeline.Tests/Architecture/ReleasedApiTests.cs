@@ -24,7 +24,7 @@ public class ReleasedApiTests
         var missing = types.SelectMany(type => Missing(type.Key.Assembly, type.Key.Type, type.OfType<string>())).ToList();
 
         Assert.True(missing.Count == 0, string.Join('\n', missing));
-        Assert.Equal(1_259, types.Count);
+        Assert.Equal(1_267, types.Count);
     }
 
     [Theory]
