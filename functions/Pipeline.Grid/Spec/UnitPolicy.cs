@@ -28,7 +28,8 @@ public sealed record UnitPolicy(
     /// <summary>How many results must agree where a spec does not say.</summary>
     public const int UsualQuorum = 2;
 
-    private const string AdaptiveAbout = "When a host's result is accepted without a quorum; false to disable.";
+    private const string AdaptiveAbout =
+        "Accepts a reliable host's result without a quorum, even if the result is wrong. Off by default; true uses the default limits.";
 
     internal sealed class Fields(SpecTable table)
     {
@@ -64,7 +65,7 @@ public sealed record UnitPolicy(
         {
             if (reader.IsObject("adaptive"))
                 return AdaptiveSpec.Read(reader.Read(_adaptive)!);
-            return reader.Read(_isAdaptive) ?? true ? AdaptiveSpec.Default : null;
+            return reader.Read(_isAdaptive) is true ? AdaptiveSpec.Default : null;
         }
     }
 }

@@ -188,6 +188,22 @@ public sealed class GridJobTests
     }
 
     [Fact]
+    public async Task Job_HostThatTurnsWrongAfterManyValidResults_DecidesNoUnitAlone()
+    {
+        await using var hub = new GridHub();
+        var results = 0;
+        hub.WhileWaiting = () => AllAsync(hub, 3, host => host == 0
+            ? n => ++results <= 12 ? SquareApplication.Answer(n) : Encoding.ASCII.GetBytes($"{(n * n) + 1}")
+            : SquareApplication.Answer);
+
+        var output = await hub.RunAsync(units: 150, ", \"minQuorum\": 2");
+
+        Assert.Equal(Expected(150), (await hub.RowsAsync(output)).Order(StringComparer.Ordinal));
+        Assert.True(output.Statistics["resultsInvalid"] > 0);
+        Assert.InRange(output.Statistics["resultsWasted"], 150, long.MaxValue);
+    }
+
+    [Fact]
     public async Task Job_AdaptiveReplication_WastesLessThanFixed()
     {
         var wasted = new List<long>();

@@ -11,7 +11,7 @@ public sealed class GridSpecTests
     {
         var spec = Read("""{ "kind": "grid", "name": "n", "application": "square" }""");
 
-        Assert.Equal(new UnitPolicy(2, 2, 3, 10, 6, TimeSpan.FromDays(1), 16 << 20, new AdaptiveSpec(10, 0.1)), spec.Policy);
+        Assert.Equal(new UnitPolicy(2, 2, 3, 10, 6, TimeSpan.FromDays(1), 16 << 20, Adaptive: null), spec.Policy);
         Assert.Equal((GridSpec.DefaultProject, 0, (long?)null), (spec.Project, spec.Priority, spec.Seed));
         Assert.Equal(new UnitBounds(null, null, null), spec.Bounds);
     }
@@ -31,6 +31,10 @@ public sealed class GridSpecTests
         Assert.Equal(new UnitBounds(1e12, 256 << 20, 1 << 30), spec.Bounds);
         Assert.Equal(("genes", "genomes/lambda.fa", 7, (long?)9), (spec.Project, spec.Source.File, spec.Priority, spec.Seed));
     }
+
+    [Fact]
+    public void Read_AdaptiveTrue_HasTheDefaultLimits() => Assert.Equal(
+        new AdaptiveSpec(10, 0.1), Read("""{ "kind": "grid", "name": "n", "application": "square", "adaptive": true }""").Policy.Adaptive);
 
     [Fact]
     public void Read_AdaptiveFalse_ReplicatesAlways() =>
