@@ -40,7 +40,9 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
         var info = await store.FindAsync(GridFiles.Container, path, cancellationToken) ?? throw NoSuchFile();
         // Given back with the request, also where the answer is never sent.
         request.HttpContext.Response.RegisterForDispose(limits.EnterDownload(host.HostId));
-        return new FileStreamResult(new ObjectStream(store, info), "application/octet-stream")
+        // Each job that starts with a shared file writes the file again.
+        var content = new ObjectStream(store, info) { IsNamedByContent = GridNames.IsFilePath(path) };
+        return new FileStreamResult(content, "application/octet-stream")
         {
             EnableRangeProcessing = true,
             EntityTag = new EntityTagHeaderValue($"\"{info.ETag.Trim('"')}\""),

@@ -16,7 +16,9 @@ internal static class ObjectCopies
     /// <exception cref="ObjectNotFoundException">There is no such object.</exception>
     public static async Task CopyAsync(this IObjectStore store, string container, string source, string target, CancellationToken ct)
     {
-        if (!await TryCopyAsync(store, container, source, target, ct)) await StreamAsync(store, container, source, target, ct);
+        if (await TryCopyAsync(store, container, source, target, ct)) return;
+        await using var content = await store.OpenReadAsync(container, source, ct);
+        await store.WriteIdenticalAsync(container, target, content, ct);
     }
 
     /// <summary>Copies an object by reading and writing it.</summary>

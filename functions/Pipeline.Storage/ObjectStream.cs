@@ -11,6 +11,9 @@ internal sealed class ObjectStream(IObjectStore store, ObjectInfo info, int ahea
     /// <summary>Whether a library that has no asynchronous interface may read it, and block its thread.</summary>
     public bool AllowsBlocking { get; init; }
 
+    /// <summary>Whether every version of the object has the same content, so that reading goes on in a later version.</summary>
+    public bool IsNamedByContent { get; init; }
+
     public override bool CanRead => true;
 
     public override bool CanSeek => true;
@@ -34,7 +37,8 @@ internal sealed class ObjectStream(IObjectStore store, ObjectInfo info, int ahea
             if (_ahead.Length == 0)
                 _ahead = new byte[(int)Math.Min(aheadBytes, info.Length)];
             _aheadAt = _position;
-            _aheadLength = await store.ReadRangeAsync(info.Container, info.Path, _position, _ahead, info.ETag, cancellationToken);
+            var version = IsNamedByContent ? null : info.ETag;
+            _aheadLength = await store.ReadRangeAsync(info.Container, info.Path, _position, _ahead, version, cancellationToken);
             if (_aheadLength == 0)
                 throw new EndOfStreamException($"'{info.Path}' ended early.");
         }

@@ -20,7 +20,9 @@ public sealed class FileParts(IObjectStore store)
     /// <param name="content">Its bytes.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public Task<ObjectInfo> WriteAsync(string dataset, string sha256, long offset, Stream content, CancellationToken cancellationToken) =>
-        store.WriteAsync(DatasetFolders.Container, string.Create(CultureInfo.InvariantCulture, $"{Folder(dataset, sha256)}{offset:D15}"), content, WriteCondition.None, cancellationToken);
+        store.WriteIdenticalAsync(
+            DatasetFolders.Container, string.Create(CultureInfo.InvariantCulture, $"{Folder(dataset, sha256)}{offset:D15}"), content,
+            cancellationToken);
 
     /// <summary>The whole file. Reading it fails at its end if the checksum is another.</summary>
     internal async Task<Stream> OpenAsync(string dataset, string sha256, CancellationToken cancellationToken) =>

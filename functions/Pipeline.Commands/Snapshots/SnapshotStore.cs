@@ -35,7 +35,7 @@ internal sealed partial class SnapshotStore(IObjectStore store)
     {
         var chunks = Manifest.Parse(json.Span).Files.SelectMany(file => file.Chunks).Distinct();
         var name = $"{area}/{Manifest.Hash(json.Span)}";
-        await store.WriteAsync(JobFiles.Container, Manifests + name, new MemoryStream(json.ToArray()), WriteCondition.None, ct);
+        await store.WriteIdenticalAsync(JobFiles.Container, Manifests + name, new MemoryStream(json.ToArray()), ct);
         var missing = new ConcurrentBag<string>();
         await Parallel.ForEachAsync(chunks, CommandFiles.Concurrently(ct), async (hash, token) =>
         {

@@ -36,7 +36,7 @@ internal sealed class SharedFiles(IObjectStore store)
                 sha256 = Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellationToken));
             // What is named by its content must have it: others may be reading a file of that name.
             await using var copied = new VerifiedStream(store, DatasetFolders.Container, [path], sha256);
-            var written = await store.WriteAsync(GridFiles.Container, GridFiles.Shared(sha256), copied, WriteCondition.None, cancellationToken);
+            var written = await store.WriteIdenticalAsync(GridFiles.Container, GridFiles.Shared(sha256), copied, cancellationToken);
             return new SharedFile(path, GridFiles.Shared(sha256), written.Length, sha256);
         }
         catch (InvalidDataException e)

@@ -216,6 +216,24 @@ public sealed class GridApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Download_SharedFileThatAnotherJobWritesMeanwhile_IsComplete()
+    {
+        var host = await _server.JoinAsync();
+        // More than the sockets buffer.
+        var content = new byte[32 << 20];
+        new Random(5).NextBytes(content);
+        var path = GridFiles.Shared(new string('a', 64));
+        await _server.Store.WriteIdenticalAsync(GridFiles.Container, path, new MemoryStream(content), default);
+        await using var download = await host.Http.GetStreamAsync($"api/grid/files/{path}");
+
+        await _server.Store.WriteIdenticalAsync(GridFiles.Container, path, new MemoryStream(content), default);
+
+        var received = new byte[content.Length];
+        await download.ReadExactlyAsync(received);
+        Assert.True(content.AsSpan().SequenceEqual(received));
+    }
+
+    [Fact]
     public async Task Download_Range_IsThatPartOfTheFile()
     {
         var host = await _server.JoinAsync();
