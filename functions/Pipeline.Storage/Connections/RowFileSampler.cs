@@ -166,11 +166,14 @@ internal sealed class RowFileSampler(
     private int EndOfLastRow(byte[] bytes)
     {
         if (_format == FileFormat.Avro) return AvroContainer.CompleteLength(bytes);
-        var (end, isQuoted, isJson) = (0, false, _format == FileFormat.Json);
+        var (end, isJson) = (0, _format == FileFormat.Json);
+        var quoting = new CsvQuoting(options.Separator is { } only ? $"{only}" : CsvQuoting.CommonSeparators);
         for (var i = 0; i + 1 < bytes.Length; i++)
         {
-            isQuoted ^= bytes[i] == '"';
-            var isEnd = isJson ? bytes[i] == '}' : bytes[i] is (byte)'\n' or (byte)'\r' && !isQuoted;
+            // Spaces, the zeros of UTF-16 and a byte order mark may precede an opening quote.
+            var isByteOrderMark = i < 3 && bytes[i] > 0x7F;
+            if (bytes[i] is not (0 or (byte)' ') && !isByteOrderMark) quoting.Advance((char)bytes[i]);
+            var isEnd = isJson ? bytes[i] == '}' : bytes[i] is (byte)'\n' or (byte)'\r' && !quoting.IsOpen;
             // In UTF-16, a zero byte follows.
             if (isEnd) end = bytes[i + 1] == 0 && i % 2 == 0 ? i + 2 : i + 1;
         }

@@ -66,14 +66,10 @@ internal static class TableFile
                 : await ConvertAsync(await Packed.OpenAsync(file, path, folder, ct), context, folder, ct);
             return (parquet, facts with { Hint = context.Report.Hint, Warnings = context.Report.Warnings });
         }
-        catch (Exception e) when (e is FormatException or InvalidDataException or DecoderFallbackException or SqlException)
+        catch (Exception e) when (
+            e is FormatException or InvalidDataException or DecoderFallbackException or SqlException or NotSupportedException)
         {
             throw new DamagedFileException(path, e.Message, e);
-        }
-        catch (NotSupportedException e)
-        {
-            // The reader takes rows of up to 16 MB.
-            throw new DamagedFileException(path, "A row is larger than 16 MB. Check for an unterminated quote.", e);
         }
     }
 

@@ -21,7 +21,7 @@ internal static class EventBodies
         if (IsGzip(text.Span)) return null;
         try
         {
-            var records = format.IsCsv ? CsvRecords(text, format.Header) : JsonRecords(text, encodings: 0);
+            var records = format.IsCsv ? CsvRecords(text, format) : JsonRecords(text, encodings: 0);
             return records is [var only] && only.Equals(body) ? null : records;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
@@ -99,14 +99,14 @@ internal static class EventBodies
         return records;
     }
 
-    private static List<ReadOnlyMemory<byte>> CsvRecords(ReadOnlyMemory<byte> text, bool header)
+    private static List<ReadOnlyMemory<byte>> CsvRecords(ReadOnlyMemory<byte> text, StreamFormat format)
     {
         var records = new List<ReadOnlyMemory<byte>>();
-        var (start, quoted) = (0, false);
+        var (start, quoting) = (0, new CsvQuoting($"{format.Delimiter}"));
         for (var at = 0; at < text.Length; at++)
         {
-            quoted ^= text.Span[at] == '"';
-            if (quoted || text.Span[at] != '\n')
+            quoting.Advance((char)text.Span[at]);
+            if (quoting.IsOpen || text.Span[at] != '\n')
                 continue;
             records.Add(text[start..(at + 1)]);
             start = at + 1;
@@ -114,6 +114,8 @@ internal static class EventBodies
         if (start < text.Length)
             records.Add(text[start..]);
         records.RemoveAll(record => record.Span.Trim("\r\n"u8).IsEmpty);
-        return !header || records.Count < 3 ? records : [.. records.Skip(1).Select(record => (ReadOnlyMemory<byte>)(byte[])[.. records[0].Span, .. record.Span])];
+        if (!format.Header || records.Count < 3)
+            return records;
+        return [.. records.Skip(1).Select(record => (ReadOnlyMemory<byte>)(byte[])[.. records[0].Span, .. record.Span])];
     }
 }

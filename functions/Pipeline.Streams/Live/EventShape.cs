@@ -12,8 +12,6 @@ internal sealed record EventShape(StreamFormat Format, IReadOnlyList<StreamColum
 {
     private const int MostColumns = 300;
 
-    private static readonly char[] s_delimiters = [',', ';', '\t', '|'];
-
     /// <summary>What the events themselves show. A column takes every value that they have: a text where nothing else does.</summary>
     /// <param name="events">Some events, at least one.</param>
     /// <param name="known">What earlier ones have shown: its columns stay, with types that take the new values too.</param>
@@ -50,41 +48,27 @@ internal sealed record EventShape(StreamFormat Format, IReadOnlyList<StreamColum
 
     private static EventShape ReadCsv(List<ReadOnlyMemory<byte>> bodies, EventShape? known)
     {
-        var records = bodies.SelectMany(b => EventBodies.Records(b, new StreamFormat(',', false)) ?? [b]).Select(r => Encoding.UTF8.GetString(r.Span).TrimEnd('\r', '\n')).ToList();
+        var delimiter = known?.Format.Delimiter ?? CsvQuoting.DetectSeparator(CsvRecords(bodies, ',').FirstOrDefault() ?? "");
+        var records = CsvRecords(bodies, delimiter).ToList();
         if (records.Count == 0) return known ?? new EventShape(new StreamFormat(',', false), [new StreamColumn("column0", "VARCHAR", ["column0"])]);
-        var delimiter = known?.Format.Delimiter ?? s_delimiters.MaxBy(d => records[0].Count(c => c == d));
-        var first = Split(records[0], delimiter);
+        var first = CsvQuoting.Split(records[0], delimiter);
         // Each event of a sender that writes names begins with the same line of them.
         var header = known?.Format.Header ?? (records.Count > bodies.Count && first.TrueForAll(f => TypeOf(f) == "VARCHAR"));
         var names = known?.Columns.Select(c => c.Name).ToList() ?? (header ? first : [.. first.Select((_, i) => $"column{i}")]);
         var types = new Types(known);
         foreach (var record in records.Where(r => !header || r != records[0]))
         {
-            foreach (var (name, value) in names.Zip(Split(record, delimiter))) types.Add(name, value.Length == 0 ? null : TypeOf(value));
+            foreach (var (name, value) in names.Zip(CsvQuoting.Split(record, delimiter)))
+                types.Add(name, value.Length == 0 ? null : TypeOf(value));
         }
 
         return new EventShape(new StreamFormat(delimiter, header), types.Columns);
     }
 
-    private static List<string> Split(string record, char delimiter)
-    {
-        var (fields, field, quoted) = (new List<string>(), new StringBuilder(), false);
-        foreach (var c in record)
-        {
-            quoted ^= c == '"';
-            if (c == delimiter && !quoted)
-            {
-                fields.Add(field.ToString());
-                field.Clear();
-            }
-            else if (c != '"')
-            {
-                field.Append(c);
-            }
-        }
-
-        return [.. fields, field.ToString()];
-    }
+    private static IEnumerable<string> CsvRecords(List<ReadOnlyMemory<byte>> bodies, char delimiter) =>
+        from body in bodies
+        from record in EventBodies.Records(body, new StreamFormat(delimiter, false)) ?? [body]
+        select Encoding.UTF8.GetString(record.Span).TrimEnd('\r', '\n');
 
     private static string? TypeOf(JsonElement value) => value.ValueKind switch
     {

@@ -90,6 +90,18 @@ public sealed class SendingTests : IDisposable
     }
 
     [Theory]
+    [InlineData(',')]
+    [InlineData(';')]
+    public async Task Lines_OfCsvWithInchMarks_AreARecordEach(char separator)
+    {
+        var text = "name,id\nframe 7\" oak,1\nlamp,2\npipe 12\",3\n5\",\"4\n5\"\n".Replace(',', separator);
+
+        var events = await LinesAsync(text, csv: true, new EventFields("id", null));
+
+        Assert.Equal(["1", "2", "3", "4\n5"], events.Select(e => e.Key));
+    }
+
+    [Theory]
     [InlineData("{\"a\":", false, "Event 1 of f is not JSON")]
     [InlineData("{\"a\":1}", false, "Event 1 of f has no 'at'")]
     [InlineData("{\"at\":\"yesterday\"}", false, "Event 1 of f has 'yesterday' as its 'at', which is not a time")]

@@ -93,6 +93,15 @@ public sealed class RowFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task Csv_LargerThanTheSampleWithAnInchMark_IsSampledInWholeRows()
+    {
+        var rows = Enumerable.Repeat($"\"{new string('x', 50_000)}\n{new string('y', 50_000)}\",2\n", 45);
+        _lake.Write("a.csv", $"what,n\nframe 7\" oak,1\n{string.Concat(rows)}");
+
+        Assert.Equal("46,91", await _lake.SqlAsync("select count(what), sum(n) from 'lake:in/a.csv'"));
+    }
+
+    [Fact]
     public async Task Files_LargerThanTheSample_HaveAllRows()
     {
         var text = new string('x', 100_000);

@@ -37,6 +37,16 @@ public sealed class MalformedEventTests
         Assert.Null(EventBodies.Records("""["\ud83d"]"""u8.ToArray(), StreamFormat.Json));
 
     [Fact]
+    public void Records_CsvWithInchMarks_AreALineEachUnlessAValueIsQuoted()
+    {
+        string[] records = ["frame 7\" oak;1\n", "lamp;2\n", "pipe 12\";\"3\n\"\"4\"\n", "bag;5"];
+
+        var split = EventBodies.Records(Encoding.UTF8.GetBytes(string.Concat(records)), new StreamFormat(';', Header: false));
+
+        Assert.Equal(records, split!.Select(record => Encoding.UTF8.GetString(record.Span)));
+    }
+
+    [Fact]
     public Task Decode_MutatedJson_IsReadOrRejected() => FuzzAsync(
         Specs.OfColumns(Columns), Json, $"[{Json},{JsonSerializer.Serialize(Json)}]", """{"t":1700000000.123e0,"i":"7","p":1e17}""",
         """{"t":"16/Apr/2026:08:05:40 +0200"}""", """{"t":"/Date(1700000000000)/"}""");

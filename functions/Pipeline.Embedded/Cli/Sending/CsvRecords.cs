@@ -2,48 +2,28 @@ using System.Text;
 
 namespace Pipeline.Embedded.Cli.Sending;
 
-/// <summary>Reads CSV (RFC 4180) record by record, and keeps each record's text: that is what is sent.</summary>
-internal static class CsvRecords
+/// <summary>Reads CSV record by record, and keeps each record's text, which is what is sent. The first line shows the separator.</summary>
+internal sealed class CsvRecords(TextReader reader)
 {
+    private string? _separator;
+
     /// <summary>The next record's text, without its line break; null at the end.</summary>
-    public static async ValueTask<string?> ReadAsync(TextReader reader, CancellationToken cancellationToken)
+    public async ValueTask<string?> ReadAsync(CancellationToken cancellationToken)
     {
-        var line = await reader.ReadLineAsync(cancellationToken);
-        // A line break within quotes is part of a value.
-        while (line is not null && line.AsSpan().Count('"') % 2 != 0 && await reader.ReadLineAsync(cancellationToken) is { } more)
-            line = $"{line}\n{more}";
-        return line;
+        if (await reader.ReadLineAsync(cancellationToken) is not { } line) return null;
+        _separator ??= $"{CsvQuoting.DetectSeparator(line)}";
+        if (!line.Contains('"', StringComparison.Ordinal)) return line;
+        var (record, quoting) = (new StringBuilder(), new CsvQuoting(_separator));
+        while (true)
+        {
+            record.Append(line);
+            foreach (var next in line) quoting.Advance(next);
+            // A line break within quotes is part of a value.
+            if (!quoting.IsOpen || await reader.ReadLineAsync(cancellationToken) is not { } more) return record.ToString();
+            line = $"\n{more}";
+        }
     }
 
-    /// <summary>A record's fields.</summary>
-    public static List<string> Fields(string record)
-    {
-        var fields = new List<string>();
-        var field = new StringBuilder();
-        var quoted = false;
-        for (var i = 0; i < record.Length; i++)
-        {
-            var c = record[i];
-            if (quoted && c == '"' && i + 1 < record.Length && record[i + 1] == '"')
-            {
-                field.Append('"');
-                i++;
-            }
-            else if (c == '"')
-            {
-                quoted = !quoted;
-            }
-            else if (c == ',' && !quoted)
-            {
-                fields.Add(field.ToString());
-                field.Clear();
-            }
-            else
-            {
-                field.Append(c);
-            }
-        }
-        fields.Add(field.ToString());
-        return fields;
-    }
+    /// <summary>The values of a record that was read.</summary>
+    public List<string> Fields(string record) => CsvQuoting.Split(record, _separator?[0] ?? ',');
 }

@@ -36,13 +36,14 @@ internal static class EventLines
         Stream stream, string name, EventFields fields, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var reader = new StreamReader(stream, new UTF8Encoding(false), detectEncodingFromByteOrderMarks: true, 64 << 10);
-        var header = CsvRecords.Fields(await CsvRecords.ReadAsync(reader, cancellationToken) ?? "");
+        var records = new CsvRecords(reader);
+        var header = records.Fields(await records.ReadAsync(cancellationToken) ?? "");
         var (keyAt, timeAt) = (Find(header, fields.Key, name), Find(header, fields.Time, name));
-        for (var number = 1L; await CsvRecords.ReadAsync(reader, cancellationToken) is { } line; number++)
+        for (var number = 1L; await records.ReadAsync(cancellationToken) is { } line; number++)
         {
             if (line.Length == 0)
                 continue;
-            var values = fields.AreNone ? [] : CsvRecords.Fields(line);
+            var values = fields.AreNone ? [] : records.Fields(line);
             yield return fields.OfRecord(Encoding.UTF8.GetBytes(line), values, keyAt, timeAt, new EventPlace("Event", number, name));
         }
     }

@@ -1,13 +1,12 @@
-using nietras.SeparatedValues;
-
 namespace Pipeline.Storage;
 
 /// <summary>Reads the rows of delimited text, and counts those that it skips.</summary>
 internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellReader
 {
-    private readonly SepReader _reader = Sep.New(dialect.Separator)
-        .Reader(o => o with { HasHeader = false, DisableQuotesParsing = !dialect.HasQuotes, DisableColCountCheck = true })
-        .From(dialect.Escape == QuoteEscape.Backslash ? BackslashEscapes.Translate(text) : text);
+    private const string QuoteAdvice = "Enclose each value that has a quote in quotes, and double each quote inside the value.";
+
+    private readonly TextRecords _reader =
+        new(dialect.Escape == QuoteEscape.Backslash ? BackslashEscapes.Translate(text) : text, dialect.Separator, dialect.HasQuotes);
 
     private readonly int _namedColumns = dialect.HeaderLine == 0 ? dialect.Names.Count : dialect.Names.Count(name => name is not null);
     private char[] _unescaped = [];
@@ -20,7 +19,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     public long Line { get; private set; } = 1;
 
     /// <summary>The number of cells in the current row.</summary>
-    public int Count => _reader.Current.ColCount;
+    public int Count => _reader.Count;
 
     /// <summary>The number of lines that the current row spans.</summary>
     public int Lines { get; private set; }
@@ -30,7 +29,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     {
         get
         {
-            var field = column < Count ? _reader.Current[column].Span : default;
+            var field = column < Count ? _reader[column] : default;
             if (field.IsEmpty) return default;
             if (dialect.HasQuotes && field.Trim(' ') is ['"', ..] quoted)
                 return new Cell(dialect.QuotesStrings ? CellKind.String : CellKind.Quoted, Unquote(quoted));
@@ -42,8 +41,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     public bool ReadAny()
     {
         if (!_reader.MoveNext()) return false;
-        // Sep's own line numbers are off around values that span lines.
-        var row = _reader.Current.Span;
+        var row = _reader.Record;
         Line += Lines;
         Lines = row.ContainsAny('\n', '\r') ? 1 + row.Count('\n') + row.Count('\r') - row.Count("\r\n") : 1;
         return true;
@@ -54,11 +52,12 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     {
         while (ReadAny())
         {
+            // The quotes of a title or a header matter only if they may have taken rows.
+            if (Line >= dialect.FirstLine || Lines > 1) CheckQuotes();
             if (Line < dialect.FirstLine) continue;
-            CheckQuotes();
             if (IsSkipped()) continue;
             _isShort = Count < _namedColumns;
-            if (_isShort) _shortRows++;
+            if (_isShort) CountShortRow();
             return true;
         }
 
@@ -82,21 +81,29 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     /// <inheritdoc/>
     public void Dispose() => _reader.Dispose();
 
-    // A quote that is never closed takes all that follows.
     private void CheckQuotes()
     {
-        if (dialect.HasQuotes && Lines > 1 && _reader.Current.Span.Count('"') % 2 != 0)
-            throw new FormatException($"Unterminated quote in line {Line}. Escape a quote inside a value by doubling it.");
+        if (_reader.Error == QuoteError.None) return;
+        throw new FormatException(_reader.Error == QuoteError.Unterminated
+            ? $"Unterminated quote in line {Line}. Escape a quote inside a value by doubling it."
+            : $"A value in line {Line} begins with a quote, and goes on after the closing quote. {QuoteAdvice}");
+    }
+
+    // Where quotes enclose nothing, such a row may be a piece of a quoted value with a line break.
+    private void CountShortRow()
+    {
+        if (!dialect.HasQuotes && _reader.Record.Contains('"'))
+            throw new FormatException($"Line {Line} has a quote and too few values, and the file's quoting is inconsistent. {QuoteAdvice}");
+        _shortRows++;
     }
 
     private bool IsSkipped()
     {
-        var row = _reader.Current;
         var values = 0;
         var hasFence = false;
-        for (var i = 0; i < row.ColCount && values < 2; i++)
+        for (var i = 0; i < Count && values < 2; i++)
         {
-            var field = dialect.KeepsSpaces ? row[i].Span : row[i].Span.Trim();
+            var field = dialect.KeepsSpaces ? _reader[i] : _reader[i].Trim();
             // In a workbook, formulas leave empty strings in the rows below a table.
             if (field.IsEmpty || (dialect.QuotesStrings && field is "\"\"")) continue;
             values++;
@@ -110,7 +117,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
         }
 
         // Without a separator, a blank line is a row only of a table with one column.
-        var isKept = dialect.KeepsEmptyRows && (row.ColCount > 1 || dialect.Names.Count == 1);
+        var isKept = dialect.KeepsEmptyRows && (Count > 1 || dialect.Names.Count == 1);
         if (values > 0 || isKept) return false;
         _emptyRows++;
         return true;

@@ -4,7 +4,7 @@ namespace Pipeline.Storage;
 
 /// <summary>How a text file separates its values, and where its table begins: there may be a title and blank rows above it.</summary>
 /// <param name="Separator">What is between two values.</param>
-/// <param name="HasQuotes">Whether quotes enclose values; otherwise they are characters like others, such as inches.</param>
+/// <param name="HasQuotes">Whether quotes enclose values; otherwise a quote is a character even at the start of a value.</param>
 /// <param name="FirstLine">The line of the first row of values.</param>
 /// <param name="Names">The columns' names as they were written; null where the file has none.</param>
 internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine, IReadOnlyList<string?> Names)
@@ -64,6 +64,12 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
         var best = candidates.MaxBy(candidate => candidate.Regularity)!;
         if (best.Rows.Count == 0) throw new FormatException("It has no rows.");
         if (given is null && HasOneColumn(sample, best, context)) best = Split(sample, NoSeparator, hasQuotes: true, firstLine);
+        if (!best.HasQuotes)
+        {
+            context.Report.Add("Quotes are read as a part of the values, also at the start of a value, "
+                + "because more rows then have the same number of values.");
+        }
+
         return TextHeader.Find(best, firstLine, context) with
         {
             KeepsEmptyRows = context.Options.Keep.HasFlag(KeepOptions.EmptyRows),

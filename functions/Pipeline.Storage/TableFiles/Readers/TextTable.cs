@@ -116,44 +116,14 @@ internal static class TextTable
     private static async Task<TextLayout> ConvertAsync(
         string file, Encoding encoding, TextDialect dialect, ReadContext context, string target, TaskFolder folder, CancellationToken ct)
     {
-        List<TextColumn> seen;
-        try
-        {
-            seen = Profile(dialect);
-        }
-        catch (FormatException) when (dialect is { HasQuotes: true, QuotesStrings: false, Escape: not QuoteEscape.Backslash })
-        {
-            // Far down, an inch may stand where quotes else enclose nothing.
-            dialect = dialect with { HasQuotes = false };
-            if (TryProfile(dialect) is not { } inches || inches.Exists(column => column.HasQuoted)) throw;
-            seen = inches;
-        }
-
+        var seen = dialect.Names.Select((_, i) => new TextColumn(context.Options, context.DurationColumns.Contains(i))).ToList();
+        Profile(Open(), dialect, seen, context.Report, ct);
         var layout = Choose(dialect, seen, Open, context);
         using var reader = new TextCells(Open(), dialect);
         await CellConverter.ConvertAsync(reader, layout.Columns, context, target, folder, ct);
         return layout;
 
         TextReader Open() => TextEncodings.Read(file, encoding);
-
-        List<TextColumn> Profile(TextDialect way)
-        {
-            var columns = way.Names.Select((_, i) => new TextColumn(context.Options, context.DurationColumns.Contains(i))).ToList();
-            TextTable.Profile(Open(), way, columns, context.Report, ct);
-            return columns;
-        }
-
-        List<TextColumn>? TryProfile(TextDialect way)
-        {
-            try
-            {
-                return Profile(way);
-            }
-            catch (FormatException)
-            {
-                return null;
-            }
-        }
     }
 
     private static void CheckWidth(TextCells row, int width, TextDialect dialect)

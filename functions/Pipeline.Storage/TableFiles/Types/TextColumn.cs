@@ -45,9 +45,6 @@ internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
     /// <summary>Whether a field of delimited text is <c>""</c>.</summary>
     public bool HasQuotedEmpty { get; private set; }
 
-    /// <summary>Whether a value is enclosed in quotes that the reader has taken for a part of it.</summary>
-    public bool HasQuoted { get; private set; }
-
     /// <summary>Whether every cell is an IPv4 address. Those with three digits in each part look like numbers.</summary>
     public bool IsIpAddress { get; private set; } = true;
 
@@ -78,7 +75,6 @@ internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
         var value = cell.Text.Trim();
         HasValues |= !value.IsEmpty;
         HasQuotedEmpty |= cell is { Kind: CellKind.Quoted, Text.IsEmpty: true };
-        HasQuoted |= value is ['"', ..];
         HasStrings |= cell.Kind == CellKind.String;
         if (cell.Kind == CellKind.Nested)
         {

@@ -72,6 +72,28 @@ public sealed class TextTableTests : IDisposable
         Assert.Equal(1L, _duck.Value($"SELECT count(*) FROM '{await ConvertAsync(Encoding.UTF8.GetBytes(late.ToString()))}' WHERE what = '5\" pipe' AND n = 2"));
     }
 
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task Convert_TwoInchMarksInOneColumn_KeepTheRowsBetweenThem(string encoding)
+    {
+        var text = "what,n\nframe 7\" oak,1\n\"lamp, red\",2\npipe 12\" steel,3\n\"Nice\" bag,4\n";
+
+        var file = await ConvertAsync(Encoding.GetEncoding(encoding).GetBytes(text));
+
+        Assert.Equal("frame 7\" oak|1 lamp, red|2 pipe 12\" steel|3 \"Nice\" bag|4", RowsOf(file));
+    }
+
+    [Fact]
+    public async Task Convert_RowBeyondTheLimit_IsRejected()
+    {
+        var text = $"a,b\n1,2\n3,\"{new string('x', 17 << 20)}";
+
+        var e = await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(Encoding.UTF8.GetBytes(text)));
+
+        Assert.Contains("A row is larger than 16 MB.", e.Message, StringComparison.Ordinal);
+    }
+
     // What a value looks like is not what it is: postcodes, article numbers, versions, identifiers.
     [Theory]
     [InlineData("01067 80331", "VARCHAR", "01067 80331")]
@@ -115,6 +137,10 @@ public sealed class TextTableTests : IDisposable
     [InlineData("weight,sizes\n1.250,\"1,2\"\n", "Column 'weight': '1.250' could be 1.25 or 1250.")]
     [InlineData("a,b\n1,2\n3,4,5\n", "Line 3 has 3 values, but the table has 2 columns.")]
     [InlineData("a,b\n1,\"2\n3,4\n", "Unterminated quote in line 2.")]
+    [InlineData("a,b\n1,2\n3,\"cut", "Unterminated quote in line 3.")]
+    [InlineData("a,b\n\"big frame,1\nlamp,2\npipe 12\" steel,3\n", "A value in line 2 begins with a quote, and goes on after")]
+    [InlineData("a,b\n\"frame 7\" oak\",1\n", "A value in line 2 begins with a quote, and goes on after")]
+    [InlineData("a;b\n\"x;1\ny;2\nz;3\nw;4\n5;\"two\nlines\"\n", "Line 7 has a quote and too few values")]
     [InlineData("shop;sales\na;1,5\nb;2,5\nTotal:;4\n", "Line 4 is the total of the rows above it.")]
     [InlineData("", "It has no rows.")]
     public async Task Convert_WhatCannotBeTold_IsRefusedWithItsCause(string text, string cause)
