@@ -27,7 +27,6 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
     }
 
     [SkippableFact]
-    [Trait("Tier", "Quick")]
     public Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: false);
 
     [SkippableFact]

@@ -154,6 +154,7 @@ public sealed class NpgsqlTests(GatewaySite site)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     [Trait("Tier", "Long")]
     public async Task LargeQuery_BecomesAJob_WhichItsAnalystCanCancel()
     {

@@ -68,6 +68,7 @@ public sealed class ProtocolTests(GatewaySite site, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Messages_MutatedAtRandom_GetNoInternalError()
     {
         var (random, seen) = (new Random(Seeds.Next(output)), new HashSet<string>());
@@ -113,6 +114,7 @@ public sealed class ProtocolTests(GatewaySite site, ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Parameters_OfRandomBytes_AreRejectedOrBecomeOneExpression()
     {
         var (random, accepted) = (new Random(Seeds.Next(output)), 0);

@@ -7,7 +7,6 @@ using Pipeline.DataLineage;
 namespace Pipeline.EndToEnd.Lineage;
 
 /// <summary>The lineage follows what happens to the data.</summary>
-[Trait("Tier", "Quick")]
 public sealed class LineageTests
 {
     [Fact]

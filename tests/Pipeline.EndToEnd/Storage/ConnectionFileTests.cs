@@ -46,6 +46,7 @@ public sealed class ConnectionFileTests(ConnectedApp site, ITestOutputHelper out
     private RunningApp App => site.App;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Export_OfRandomQueries_IsReadBackAsTheirRows()
     {
         var random = new Random(Seeds.Next(output));
@@ -154,6 +155,7 @@ public sealed class ConnectionFileTests(ConnectedApp site, ITestOutputHelper out
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     [Trait("Tier", "Long")]
     public async Task CsvFile_WhoseLaterRowsDoNotFit_FailsUntilItsTypeIsDeclared()
     {

@@ -20,7 +20,6 @@ public sealed class StreamCrashTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    [Trait("Tier", "Quick")]
     public Task Streams_HostKilledAgainAndAgain_GiveWhatABatchQueryGives() => CrashAsync(blobs: false);
 
     [SkippableFact]

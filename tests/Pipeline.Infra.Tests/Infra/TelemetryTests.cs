@@ -31,6 +31,7 @@ public class TelemetryTests
     public void AddPipelineTelemetry_WithoutAConnection_AddsNothing() => Assert.Empty(Services([]));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void AddPipelineTelemetry_WithAConnection_MakesBothProviders()
     {
         using var services = Services(new Dictionary<string, string?>

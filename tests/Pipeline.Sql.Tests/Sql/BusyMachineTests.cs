@@ -10,6 +10,7 @@ namespace Pipeline.Tests.Sql;
 public sealed class BusyMachineTests
 {
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(1, typeof(SqlBusyException))]
     [InlineData(19, typeof(SqlTimeoutException))]
     public async Task Run_TimesOut_IsBusyUnlessItHadTheCpu(int cpuSeconds, Type expected)

@@ -13,6 +13,7 @@ public sealed class DuckDbSessionTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select * from read_parquet('{other}')")]
     [InlineData("select * from '{other}'")]
     [InlineData("select * from read_text('/etc/passwd')")]
@@ -124,6 +125,7 @@ public sealed class DuckDbSessionTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("170141183460469231731687303715884105727::HUGEINT")]
     [InlineData("-170141183460469231731687303715884105727::HUGEINT")]
     [InlineData("340282366920938463463374607431768211455::UHUGEINT")]

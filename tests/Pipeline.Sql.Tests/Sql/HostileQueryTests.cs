@@ -152,6 +152,7 @@ public class HostileQueryTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("not ", "true", "", 20_000)]
     [InlineData("- ", "1", "", 40_000)]
     [InlineData("[", "1", "]", 5_000)]
@@ -191,6 +192,7 @@ public class HostileQueryTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("with c0 as (from flights)", ", c# as (select delay + # as delay from c@)", " from c150")]
     [LongData("select delay", ", (select max(delay) + # from flights)", " from flights")]
     [LongData("select max(delay) from flights", " union all select max(delay + #) from flights", "")]

@@ -14,6 +14,7 @@ public sealed class SplitPropertyTests(ITestOutputHelper output)
     private int _queries;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Split_RandomQueriesOverRandomParts_GiveDuckDbsAnswer()
     {
         await Gen.Select(TableGen.Parts, QueryGen.Query.Array[20], Gen.Int[2, 4])
@@ -32,6 +33,7 @@ public sealed class SplitPropertyTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Split_QueriesWithStarsAndPositions_GiveDuckDbsAnswer()
     {
         await Gen.Select(TableGen.Parts, SpellingGen.Query.Array[20], Gen.Int[2, 3])

@@ -6,6 +6,7 @@ namespace Pipeline.Tests.Sql;
 public sealed class WideStarTests
 {
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("from t", 200, 8)]
     [InlineData("from u union all from t", 200, 8)]
     [InlineData("select count(*) from (from u union all from t)", 200, 60)]

@@ -36,6 +36,7 @@ public sealed class OpenApiTests(AppSchemas app) : IClassFixture<AppSchemas>
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Operations_All_NameTheRoleThatTheirFunctionWants()
     {
         var document = Document;

@@ -65,6 +65,7 @@ public class SecretScrubberTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Scrub_AMegabyteThatNearlyLooksLikeSecrets_TakesNoTime()
     {
         var text = string.Concat(Enumerable.Repeat("-----BEGIN PRIVATE KEY----- ://a:eyJaaaaaaaaa.", 20_000));

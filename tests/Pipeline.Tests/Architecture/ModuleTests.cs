@@ -51,6 +51,7 @@ public class ModuleTests
         Assert.Equal([project], s_libraries.Where(user => AssemblyReferences(user).Contains(library)));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Project_Size_IsAtMostASeventhOfTheProduct()
     {
         var lines = Repository.Files(".cs").Where(file => file.StartsWith("functions/", StringComparison.Ordinal))
@@ -60,6 +61,7 @@ public class ModuleTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void PipelineModules_Assemblies_AreThoseWithFunctions()
     {
         var withFunctions = s_libraries.Where(project => Assembly.Load(project).GetTypes().SelectMany(type => type.GetMethods())

@@ -46,6 +46,7 @@ public sealed partial class RecursionTests
     ];
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Recursion_InTheProduct_ChecksTheStackOrIsBounded()
     {
         var graph = new CallGraph(ModuleTests.Libraries.SelectMany(library => Assembly.Load(library).GetTypes()));

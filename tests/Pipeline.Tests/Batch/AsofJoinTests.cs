@@ -22,6 +22,7 @@ public sealed class AsofJoinTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("left", ">=")]
     [InlineData("left", ">")]
     [InlineData("left", "<=")]

@@ -22,6 +22,7 @@ public sealed class DeepQueryTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("with w as (from r) select p.id from part p join w on p.parent = w.id")]
     [InlineData("with w as (from r), v as (from w) select p.id from part p join v on p.parent = v.id where p.parent in (from w)")]
     [InlineData("with kids as (from part where id > 1), w as (from r) select k.id from kids k join w on k.parent = w.id")]
@@ -36,6 +37,7 @@ public sealed class DeepQueryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Walk_ThatNeverEnds_FailsAsAQueryError()
     {
         var tree = new JsonObject { ["type"] = "SELECT_NODE" };
@@ -46,6 +48,7 @@ public sealed class DeepQueryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Recursion_ThatExhaustsTheStack_IsABadRequestAndNotRetried()
     {
         Exception[] errors =

@@ -27,6 +27,7 @@ public sealed class StoredPlanTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("aggregate-with-merges")]
     [InlineData("scalar-subquery")]
     [InlineData("join-and-group")]
@@ -40,6 +41,7 @@ public sealed class StoredPlanTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("adaptive-join-broadcast", 1)]
     [InlineData("adaptive-join-shuffled", 10)]
     public async Task Run_StoredAdaptiveJoin_ShufflesTheLargestTableOnlyIfTheOtherIsLarge(string job, int tasksOfSecondStage)
@@ -51,6 +53,7 @@ public sealed class StoredPlanTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Run_StoredRangeSort_ReturnsRowsInOrder()
     {
         var result = await RunAsync("range-sort");

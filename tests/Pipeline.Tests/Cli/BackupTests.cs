@@ -127,6 +127,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Commands_WhereTheyCannotWork_AreRejected()
     {
         await using var app = await WithObjectsAsync();

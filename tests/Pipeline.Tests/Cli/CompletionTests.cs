@@ -88,6 +88,7 @@ public sealed class CompletionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Suggest_AnAppThatSaysNothing_DoesNotKeepTheReaderWaiting()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);

@@ -287,6 +287,7 @@ public sealed class DoctorTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void KnownSettings_AreThoseThatTheCodeReads()
     {
         var known = KnownSettings.Values.Concat(KnownSettings.Sections.Keys).ToHashSet(StringComparer.Ordinal);

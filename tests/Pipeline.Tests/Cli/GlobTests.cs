@@ -54,6 +54,7 @@ public sealed class GlobTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Query_AsFilesComeAndGo_SeesThoseThatMatchNow()
     {
         const string Sum = "select sum(n) as n from 'days/*.csv'";
@@ -72,6 +73,7 @@ public sealed class GlobTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("id,count\n2,1\n", "'n' in a.csv, but 'count' in b.csv")]
     [InlineData("id,n\n2,2026-12-01\n", "column 'n' is")]
     public async Task Query_OfFilesThatDisagree_NamesThemAndWorksOnceTheyAreFixed(string second, string expected)
@@ -108,6 +110,7 @@ public sealed class GlobTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task WordCount_TheSample_CountsAsARegexDoes()
     {
         var words = Regex.Matches(Repository.Read("samples/data/gettysburg/address.txt").ToLowerInvariant(), "[a-z]+");

@@ -13,6 +13,7 @@ public sealed class NearbyDataTests : IDisposable
     public void Dispose() => _app.DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("plan", "total.sql")]
     [InlineData("query", Total)]
     [InlineData("query", Total, "--separator", ",")]

@@ -6,6 +6,7 @@ namespace Pipeline.Tests.Cli;
 public sealed class QueryCopiesTests
 {
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Lists_ForAPerson_LeaveOutCopiesButNotDatasetsThatAreNamedLikeThem()
     {
         await using var app = new AppFolder();
@@ -27,6 +28,7 @@ public sealed class QueryCopiesTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Query_AWeekAfterACopysLastUse_DeletesItUnlessASubscriptionReadsIt()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);

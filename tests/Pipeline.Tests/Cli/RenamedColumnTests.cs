@@ -5,6 +5,7 @@ public sealed class RenamedColumnTests
     private const string Warning = "lacks 'unit_price' and adds 'Unit Price'";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("tuesday.csv", "sku,Unit Price\n2,5\n", true)]
     [InlineData("tuesday.jsonl", """{"sku":2,"Unit Price":5}""", true)]
     [InlineData("tuesday.csv", "sku,unit_price,note\n2,5,x\n", false)]

@@ -46,6 +46,7 @@ public sealed class SendingTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Trades_AMarket_Has500SymbolsWhosePricesWander()
     {
         var ticks = new TradeGenerator(7, s_start, 1_000).Trades().Take(50_000).Select(e => JsonDocument.Parse(e.Body).RootElement).ToList();

@@ -4,6 +4,7 @@ namespace Pipeline.Tests.Cli;
 public sealed class UploadReportTests
 {
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Upload_OfADailyExport_SaysWhatItReplacesUnlessItAppends()
     {
         await using var app = new AppFolder();
@@ -20,6 +21,7 @@ public sealed class UploadReportTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Upload_WithKeep_HasTheRowsThatAreOtherwiseReportedAsSkipped()
     {
         await using var app = new AppFolder();

@@ -40,6 +40,7 @@ public sealed class VolunteerVerbTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Volunteer_UntilIdle_WritesALineForWhatHappensAndEndsWithZero()
     {
         await using var server = await GridServer.StartAsync();

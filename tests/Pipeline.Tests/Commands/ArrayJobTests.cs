@@ -51,6 +51,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Run_TheSample_CommitsItsRows_AndAStepAfterItReadsThem()
     {
         var sample = Path.Combine(Repository.Root, "samples/programs/words.json");
@@ -68,6 +69,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Exec_RowsIntoADataset_FollowItsModeAndTypes()
     {
         Assert.Equal(0, (await ExecAsync("fail", "007", "12")).ExitCode);
@@ -86,6 +88,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Exec_ALocalSweep_NamesTheVariablesThatItLeavesOut()
     {
         var run = await CliRun.OfAsync(
@@ -132,6 +135,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Exec_EachPartitionOfAChangedTable_SeesItsCurrentRowsAndColumns()
     {
         await _bed.RunAsync("query", "create table sales partitioned by (shop) as select i % 3 as shop, i as id from range(30) r(i)");
@@ -150,6 +154,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Restart_AfterAFailedTask_RunsOnlyTheRest_AndCommitsEveryRowOnce()
     {
         var (broken, runs) = (_bed[_bed.Write("broken", "")], _bed["runs"]);
@@ -174,6 +179,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableTheory]
+    [Trait("Tier", "Full")]
     [InlineData("0.2", "test {task} != 4 -a {task} != 9", ExitCode.Ok, "2 of 10 tasks failed")]
     [InlineData("0.19", "test {task} != 4 -a {task} != 9", ExitCode.JobFailed, "2 of 10 tasks failed")]
     [InlineData("1", "false", ExitCode.JobFailed, "10 of 10 tasks failed")]
@@ -188,6 +194,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableTheory]
+    [Trait("Tier", "Full")]
     [InlineData("5s", "wait", ExitCode.JobFailed)]
     [InlineData("1h", "true", ExitCode.Ok)]
     public async Task Exec_AtItsEndOrTimeout_LeavesNoProcess(string timeout, string then, int exitCode)
@@ -202,6 +209,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Cancel_ARunningTask_KillsIt_AndItsOutputWasLive()
     {
         _bed.Write("wait.json", """{ "kind": "command", "name": "wait", "command": ["sh", "-c", "echo process $$; exec sleep 600"] }""");

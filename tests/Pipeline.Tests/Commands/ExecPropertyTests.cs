@@ -26,6 +26,7 @@ public sealed class ExecPropertyTests(ServedApp app) : IClassFixture<ServedApp>
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestTier.Count(gate: 4, inLongRun: 60))];
 
     [SkippableTheory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Seeds))]
     public async Task Exec_OfARandomProgram_EqualsItsDirectRun(int seed)
     {

@@ -17,6 +17,7 @@ public sealed class PortableExecTests(PortableApp app) : IClassFixture<PortableA
     public void Dispose() => _bed.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Exec_AProgramThatFails_ReturnsItsOutputChangesAndCode()
     {
         _bed.Write("deck", "cards");
@@ -29,6 +30,7 @@ public sealed class PortableExecTests(PortableApp app) : IClassFixture<PortableA
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Exec_AnArrayOfAScript_GetsFileNamesAsText()
     {
         string[] names = ["plain", "a & b (1)"];
@@ -43,6 +45,7 @@ public sealed class PortableExecTests(PortableApp app) : IClassFixture<PortableA
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Exec_AGang_IsRejectedBeforeAnyFileIsSent()
     {
         _bed.Write("deck", "of a gang");
@@ -79,6 +82,7 @@ public sealed class PortableExecTests(PortableApp app) : IClassFixture<PortableA
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Submit_ABundleWithFilesThatDifferInCase_IsRejectedByTheApp()
     {
         using var content = new MemoryStream();

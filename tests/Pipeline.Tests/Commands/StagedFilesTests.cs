@@ -40,6 +40,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Folder_AboveTheLimit_StaysBehind_AndANamedFileIsStoredOnce()
     {
         await using (var huge = File.Create(_bed["huge"]))
@@ -56,6 +57,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Outputs_ThatAreMissingOrUnnamed_AreReported_AndAnInputMayBeOne()
     {
         _bed.Write("rows", "1");
@@ -87,6 +89,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Output_OfParallelTasks_IsNotInterleaved()
     {
         var run = await _bed.RunAsync("exec", "--count", "3", "--", "sh", "-c", "printf '<{task}'; sleep 0.4; printf '{task}>'");
@@ -95,6 +98,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     }
 
     [SkippableTheory]
+    [Trait("Tier", "Full")]
     [InlineData("exit 1", ExitCode.JobFailed)]
     [InlineData(": > $0; sleep 600", ExitCode.Interrupted)]
     public async Task Job_ThatDoesNotComplete_StillGivesItsFiles(string end, int exitCode)
@@ -125,6 +129,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Resume_RunsTheTasksWhoseProgramOrInputsHaveChanged()
     {
         Skip.IfNot(ReadSet.IsTracked, "The temporary folder has no access times.");
@@ -153,6 +158,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Step_ReadsTheFilesOfEarlierSteps_AndARestartRunsOnlyWhatHasChanged()
     {
         foreach (var name in (string[])["in/a", "in/b", "mid/a.up", "mid/gone.up"])
@@ -176,6 +182,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Gang_AfterARestart_HasItsEarlierOutputs_AndStartsFromALocalCheckpointFile()
     {
         // The launcher of one rank.

@@ -21,6 +21,7 @@ public sealed class RecordedHistoryTests(RecordedHistoryTests.Fixture recorded) 
     public static TheoryData<string> Orchestrators => [.. Functions<OrchestrationTriggerAttribute>().Select(function => function.Name)];
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Orchestrators))]
     public void Orchestrator_ReplayedFromARecordedHistory_DoesTheSameAgain(string orchestrator)
     {

@@ -131,6 +131,7 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Source_ThatIsClosed_ClosesItsViewsTheirStreamsAndItsHub()
     {
         const string View = "create materialized view per_badge as select badge, count(*) as n from doors group by badge";
@@ -232,6 +233,7 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Model_ThatWasImported_HasAnOwnerAndIsOpenUntilItsFirstGrant()
     {
         await SqlAsync("operator", "create table unrelated (n int); revoke all on unrelated from public");

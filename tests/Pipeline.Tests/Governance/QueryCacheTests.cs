@@ -7,6 +7,7 @@ namespace Pipeline.Tests.Governance;
 public sealed class QueryCacheTests(TeamApp app) : IClassFixture<TeamApp>
 {
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Result_AfterRandomChangesOfTablesViewsAndGroups_EqualsThatWithoutTheCache()
     {
         string[] queries = ["from t order by n", "select count(*) from t", "select sum(n) from v", "select sum(n) from m"];
@@ -47,6 +48,7 @@ public sealed class QueryCacheTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Hit_IsAudited_IsItsUsersAlone_AndEndsWithTheGrant()
     {
         await app.RunAsync("operator", "create table closed as select 7 as n; grant select on closed to analyst, submitter");
@@ -61,6 +63,7 @@ public sealed class QueryCacheTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Query_ThatBecameAJob_IsAnsweredByItsResultUntilItsTableChanges()
     {
         const string Spec = """

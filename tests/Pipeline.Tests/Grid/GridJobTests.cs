@@ -150,6 +150,7 @@ public sealed class GridJobTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Job_TooFewVolunteers_SaysSoUntilAnotherComes()
     {
         await using var hub = new GridHub();
@@ -219,6 +220,7 @@ public sealed class GridJobTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Job_ManySteps_CutsItsHistoryAndKeepsFewUnits()
     {
         await using var hub = new GridHub(Settings(("PipelineGridLiveUnits", 250), ("PipelineGridUnitsPerFile", 20)));
@@ -238,6 +240,7 @@ public sealed class GridJobTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Job_FilesOfMoreUnitsThanAreKept_AreWrittenBeforeTheyAreFull()
     {
         await using var hub = new GridHub(Settings(("PipelineGridLiveUnits", 100), ("PipelineGridUnitsPerFile", 1_000)));
@@ -250,6 +253,7 @@ public sealed class GridJobTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Job_ClockAheadOfTheLogs_WaitsForItsDeadlinesWithoutSpinning()
     {
         await using var hub = new GridHub { Ahead = TimeSpan.FromMinutes(10) };

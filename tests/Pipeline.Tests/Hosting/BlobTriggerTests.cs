@@ -116,6 +116,7 @@ public sealed class BlobTriggerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Blob_DeletedAndWrittenAgain_RunsAgain()
     {
         await using var host = await StartAsync(typeof(Inbox));

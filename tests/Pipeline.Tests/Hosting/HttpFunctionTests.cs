@@ -127,6 +127,7 @@ public sealed class HttpFunctionTests(HttpFunctionTests.Fixture fixture) : IClas
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Body_OverTheLimit_Is413()
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "api/length") { Content = new ByteArrayContent([]) };

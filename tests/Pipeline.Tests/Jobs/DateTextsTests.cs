@@ -45,6 +45,7 @@ public class DateTextsTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("30 2 * * *", "Europe/Berlin", true)] // Skipped in March, twice in October.
     [InlineData("0 2 * * *", "America/New_York", true)]
     [InlineData("30 1 * * *", "America/New_York", true)]

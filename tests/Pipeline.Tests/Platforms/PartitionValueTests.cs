@@ -22,6 +22,7 @@ public sealed class PartitionValueTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Seeds))]
     public async Task Writes_OfValuesThatAFileSystemConfuses_KeepTheRowsOfDuckDb(int seed)
     {

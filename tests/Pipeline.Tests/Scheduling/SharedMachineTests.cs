@@ -30,6 +30,7 @@ public sealed class SharedMachineTests : IClassFixture<CommandApp>, IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Full")]
     public async Task Jobs_ThatNeedAllCores_SayThatTheyWait_AndRunByPriority()
     {
         var cores = Environment.ProcessorCount;

@@ -12,6 +12,7 @@ namespace Pipeline.Tests.Scheduling;
 public sealed class SlotLedgerTests
 {
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Program_InAPoolTenTimesAsLarge_CostsAsManyRequestsAndFewMoreBytes()
     {
         var small = await MeasureAsync(slots: 96);

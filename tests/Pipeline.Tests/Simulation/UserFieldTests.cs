@@ -121,6 +121,7 @@ public class UserFieldTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Parse_CorruptFiles_AreReadOrRefused()
     {
         var plan = await Simulations.PlanAsync(new HeatDefinition(), """{ "cells": 4 }""", steps: 1);

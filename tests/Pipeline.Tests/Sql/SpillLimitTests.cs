@@ -56,6 +56,7 @@ public sealed class SpillLimitTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task BytesSpilled_OfASortBeyondItsMemory_TellsWhatWentToDisk()
     {
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { MemoryLimitBytes = 24 << 20, TempDirectory = _folder });

@@ -10,6 +10,7 @@ public sealed class ChunkCacheTests
     private readonly ChunkCache _cache = new(MaxBytes);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Find_AfterRandomRanges_ReturnsTheFilesBytesOrNothing_WithinTheBound()
     {
         var random = new Random(77);

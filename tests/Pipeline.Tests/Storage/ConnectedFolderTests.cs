@@ -49,6 +49,7 @@ public sealed class ConnectedFolderTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("t/*.parquet", "1 2")]
     [InlineData("t/**/a?.parquet", "1 3")]
     [InlineData("t/[!a]*.parquet", "2")]

@@ -17,6 +17,7 @@ public sealed class DamagedFooterTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Parse_FooterWithAnyBytesChanged_IsRefusedOrFitsTheFile()
     {
         var path = _folder["whole.parquet"];

@@ -84,6 +84,7 @@ public sealed class DatasetCatalogTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("1", "2::BIGINT", "BIGINT")]
     [InlineData("1::UTINYINT", "2::TINYINT", "SMALLINT")]
     [InlineData("1.5::DECIMAL(4,1)", "12.345::DECIMAL(5,3)", "DECIMAL(6,3)")]

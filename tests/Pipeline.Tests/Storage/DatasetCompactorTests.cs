@@ -60,6 +60,7 @@ public sealed class DatasetCompactorTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Compact_KilledAtEveryStep_TheNextOneEnds()
     {
         for (var step = 1; ; step++)

@@ -251,6 +251,7 @@ public sealed class DatasetWriterTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Delete_KilledAtAnyStep_NobodySeesAnyOfItAndTheNameIsFree(bool hasLog)

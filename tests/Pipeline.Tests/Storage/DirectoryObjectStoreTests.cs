@@ -56,6 +56,7 @@ public sealed class DirectoryObjectStoreTests : ObjectStoreContract, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Write_ManyAtOnceIntoANewRoot_AllSucceed()
     {
         for (var round = 0; round < 200; round++)

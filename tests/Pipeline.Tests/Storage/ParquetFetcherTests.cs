@@ -37,6 +37,7 @@ public sealed class ParquetFetcherTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Fetch_AnyColumnsAndRowGroups_AnswersAsTheWholeFileDoes(bool remote)

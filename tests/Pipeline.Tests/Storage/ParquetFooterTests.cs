@@ -33,6 +33,7 @@ public sealed class ParquetFooterTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Columns_OfRandomNestedTypes_HaveTheTypesThatDuckDbGivesThem()
     {
         var leaf = Gen.OneOf("INTEGER", "VARCHAR", "DECIMAL(7,2)", "TIMESTAMP", "DOUBLE");

@@ -81,6 +81,7 @@ public sealed class RowFilesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Json_WithFieldsBeyondTheSample_NamesThemAndTheOptionThatReadsThem()
     {
         var row = $$"""{"p":{"a":1},"text":"{{new string('é', 50_000)}}"}""";

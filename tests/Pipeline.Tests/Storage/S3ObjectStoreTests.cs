@@ -46,6 +46,7 @@ public sealed class S3ObjectStoreTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Write_WhosePartIsRejected_AbortsTheUpload()
     {
         await using var server = await LoopbackServer.StartAsync(async http =>

@@ -19,6 +19,7 @@ public class JsonLayoutTests
     ];
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("""{"i":1,"d":2.5,"b":true,"p":1.25,"s":"a","t":1700000000123,"day":"2026-01-31","o":{"x":3},"skip":4}""")]
     [InlineData("""{ "skip": [1, {"i": 2}, "x"], "o": { "y": null, "x": -5 }, "t": "2026-01-31T12:30:15Z" , "s": 12 } """)]
     [InlineData("""{"o":null,"s":null,"t":null}""")]

@@ -47,6 +47,7 @@ public sealed class MalformedEventTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task Decode_MutatedJson_IsReadOrRejected() => FuzzAsync(
         Specs.OfColumns(Columns), Json, $"[{Json},{JsonSerializer.Serialize(Json)}]", """{"t":1700000000.123e0,"i":"7","p":1e17}""",
         """{"t":"16/Apr/2026:08:05:40 +0200"}""", """{"t":"/Date(1700000000000)/"}""");

@@ -162,6 +162,7 @@ public sealed class DefaultsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Publish_ALine_IsLearntByDefault_AndWarnsIfCutShort()
     {
         _training.Write("d", Line);

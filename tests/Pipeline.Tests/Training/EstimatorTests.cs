@@ -27,6 +27,7 @@ public sealed class EstimatorTests : IDisposable
     public void Dispose() => _training.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Trees, "y", "r2")]
     [InlineData(Trees, "y > 1.5", "accuracy")]
     [InlineData(Trees, "(y > 0.8)::integer + (y > 2)::integer", "accuracy")]

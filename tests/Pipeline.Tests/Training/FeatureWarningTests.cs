@@ -15,6 +15,7 @@ public sealed class FeatureWarningTests : IDisposable
     public void Dispose() => _training.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Predict_RowsOfLaterDates_StaysRight_AlsoInOnnx_AndCountsThem()
     {
         _training.Write(
@@ -48,6 +49,7 @@ public sealed class FeatureWarningTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("hash(i) % 3 = 0", "if(y, 'yes', 'no') as alive", "single feature: 'alive'")]
     [LongData("hash(i) % 3 = 0", "y::integer * 50 + sin(i) as refund", "single feature: 'refund'")]
     [LongData("hash(i) % 40 < 15", "'code' || hash(i) % 40 as code", "single feature: 'code'")]

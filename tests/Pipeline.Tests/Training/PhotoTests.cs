@@ -22,6 +22,7 @@ public sealed class PhotoTests : IDisposable
         """);
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("", "top")]
     [InlineData(""", "resize": 8, "mean": [0.5], "std": [0.25] """, "top")]
     [InlineData(""", "exif": false """, "left")]
@@ -60,6 +61,7 @@ public sealed class PhotoTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task FineTuning_TakesThePreprocessingOfItsModel()
     {
         await _training.PublishAsync(Spec(""", "skipCorrupt": true, "resize": 9, "mean": [0.5] """));

@@ -35,6 +35,7 @@ public sealed class RecoveryTests : IClassFixture<UndisturbedRuns>, IDisposable
     ];
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Strategies))]
     public async Task Train_NoWorkerStaysWarm_EndsTheSame(string strategy)
     {
@@ -51,6 +52,7 @@ public sealed class RecoveryTests : IClassFixture<UndisturbedRuns>, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Strategies))]
     public async Task Train_EveryTaskRunsTwice_EndsTheSame(string strategy)
     {
@@ -68,6 +70,7 @@ public sealed class RecoveryTests : IClassFixture<UndisturbedRuns>, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Strategies))]
     public async Task Train_ContributionsLostAndDamaged_EndsTheSame(string strategy)
     {
@@ -115,6 +118,7 @@ public sealed class RecoveryTests : IClassFixture<UndisturbedRuns>, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(2, 4)]
     [InlineData(4, 1)]
     [InlineData(1, 8)]

@@ -29,6 +29,7 @@ public sealed class TextFeatureTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("\"linear\"", "", "")]
     [InlineData("""{ "preset": "trees", "rounds": 20 }""", "", "")]
     [InlineData("\"logistic\"", """, "text": ["Review"] """, """, "epochs": 3 """)]

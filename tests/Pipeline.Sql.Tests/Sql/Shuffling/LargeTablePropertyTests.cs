@@ -13,6 +13,7 @@ public sealed class LargeTablePropertyTests(ITestOutputHelper output)
     private readonly FeatureCoverage _coverage = new(LargeTableQueryGen.Features.Append(RuntimeFilter.Title));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Plan_RandomQueriesOverTablesOfAnySize_GiveDuckDbsAnswerInBoundedTasks()
     {
         var sizes = Gen.Frequency((1, Gen.Const(new[] { 100, 100, 100 })), (2, Gen.OneOf(1, 3, 100).Array[3]));

@@ -14,6 +14,7 @@ public sealed class ShufflePropertyTests(ITestOutputHelper output)
     private int _shuffled;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Shuffle_RandomQueriesOverRandomTables_GiveDuckDbsAnswer()
     {
         await Gen.Select(ShuffleTables.Any, ShuffleQueryGen.Query.Array[20], Gen.Int[1, 4])

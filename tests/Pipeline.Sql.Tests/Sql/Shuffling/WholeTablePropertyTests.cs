@@ -14,6 +14,7 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
     private readonly FeatureCoverage _coverage = new(WholeTableQueryGen.Features);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task Plan_WindowsQuantilesAndPivotsOverALargeTable_GiveDuckDbsAnswerInBoundedTasks() =>
         Gen.Select(ShuffleTables.Any, WholeTableQueryGen.Query.Array[12])
             .SampleAsync(30, output, c => CheckAsync(c.Item1, c.Item2), TestTier.IsLong ? _coverage.Missing : null);
@@ -24,6 +25,7 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
             .SampleAsync(TestTier.Count(6, 60), output, c => CheckSortAsync(c.Item1, new Random(c.Item2)));
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("SELECT quantile_cont(i, 3e-1), quantile_disc(n, [1e-1, 7e-1]) FROM a")]
     [InlineData("SELECT i * 1e-1, sum(d * 1e3), any_value(typeof(d + 1e0)) FROM a WHERE n > -2.5e0 GROUP BY i * 1e-1")]
     [InlineData("SELECT \"(i * 1000.0)\" FROM (SELECT i * 1e3 FROM a)")]
@@ -31,6 +33,7 @@ public sealed class WholeTablePropertyTests(ITestOutputHelper output)
         ShuffleTables.Any.SampleAsync(3, output, tables => CheckAsync(tables, [new GeneratedQuery(sql, false, [])]));
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("first(any1 ORDER BY t, n), string_agg(s), list(any2), count(DISTINCT i)", 1, 0)]
     [InlineData("covar_pop(i, n), first(any1), last(s), arg_max(n, i)", 1, 0)]
     [InlineData("covar_pop(i, n), first(any1), last(s), arg_max(n, i)", 5, 1)]

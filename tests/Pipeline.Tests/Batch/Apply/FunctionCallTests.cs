@@ -57,6 +57,7 @@ public sealed class FunctionCallTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Apply_AFunctionThatWaitsForEver_TimesOut()
     {
         using var app = new FunctionBed(async (IReadOnlyList<Trip> rows, CancellationToken ct) =>

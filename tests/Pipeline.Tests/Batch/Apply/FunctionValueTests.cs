@@ -29,6 +29,7 @@ public sealed class FunctionValueTests
     public static TheoryData<int> Seeds => TestTier.Seeds(40, gate: 1);
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Seeds))]
     public async Task Apply_ToRandomGroups_EqualsGroupBy(int number)
     {
@@ -51,6 +52,7 @@ public sealed class FunctionValueTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Apply_ToManyGroupsOfAWideTable_StaysWithinItsRequestsAndBytes()
     {
         using var app = new FunctionBed(Summarize, StopClock);
@@ -64,6 +66,7 @@ public sealed class FunctionValueTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Apply_ToRowsThatOverflowThePartitionBuffer_EqualsGroupBy()
     {
         using var app = new FunctionBed((IReadOnlyList<Item> rows) => new[] { new { Total = rows.Sum(row => row.Id) } }, StopClock);
@@ -87,6 +90,7 @@ public sealed class FunctionValueTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Apply_IntoPartitions_KeepsGroupsWhole()
     {
         using var app = new FunctionBed((IReadOnlyList<Item> rows) => new[] { new { Size = (long)rows.Count } });
@@ -98,6 +102,7 @@ public sealed class FunctionValueTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Apply_TheIdentityToBatches_KeepsAllTypes()
     {
         using var app = new FunctionBed((IReadOnlyList<Wide> rows) => rows.Count <= 700 ? rows : []);

@@ -18,6 +18,7 @@ public sealed class LostShuffleTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task BothLevels_AreRecomputed()
     {
         _bed.Get<BatchPlanner>().MaxDirectPartitions = 2;

@@ -29,6 +29,7 @@ public sealed class ShuffleSavingsTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select count(*), sum(a.quad) from t a join t b on a.id = b.k where b.kind = 7")]
     [InlineData("select count(*), sum(a.quad) from t b left join t a on a.id = b.k where b.kind = 7")]
     [InlineData("select count(*), sum(quad) from t where id in (select k from t where kind = 7)")]
@@ -42,6 +43,7 @@ public sealed class ShuffleSavingsTests : IDisposable
 
     // Both sides shuffle the same columns of t, and one of them needs few of its files, or none.
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("where false")]
     [InlineData("limit 0")]
     [InlineData("order by a.id desc limit 1")]
@@ -55,6 +57,7 @@ public sealed class ShuffleSavingsTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("k", true)]
     [InlineData("late", true)]
     [InlineData("quad", false)]
@@ -70,6 +73,7 @@ public sealed class ShuffleSavingsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Scan_OfRemoteFiles_RunsInBundles_ThatFitTheDisk()
     {
         using var bed = new BatchBed(over: inner => StorageClient.Remote(inner), settings: new() { ["PipelineTaskDisk"] = "600KB" });

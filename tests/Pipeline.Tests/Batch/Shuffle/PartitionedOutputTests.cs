@@ -16,6 +16,7 @@ public sealed class PartitionedOutputTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("few", 5)]
     [InlineData("many", 90)]
     [InlineData("own", 4)] // each task has rows of one partition alone

@@ -24,6 +24,7 @@ public sealed class ShuffleStoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(0)]
     [InlineData(3)]
     [InlineData(1_000)] // an index beyond the first read
@@ -42,6 +43,7 @@ public sealed class ShuffleStoreTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(3, "index", "corrupt")]
     [InlineData(9, "index", "from a different version")]
     [InlineData(20, "index", "corrupt")]

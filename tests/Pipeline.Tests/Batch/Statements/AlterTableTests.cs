@@ -28,6 +28,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     public void Dispose() => _t.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("alter table t add column n decimal(8, 2)", "select id, n, typeof(n) from t", "1,-,DECIMAL(8,2) 2,-,DECIMAL(8,2)")]
     [LongData("alter table t add if not exists id text", "select id + 1 from t", "2 3")]
     [LongData("alter table t drop column EMAIL", "from t", "1 2")]
@@ -51,6 +52,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("alter table t drop column email", "t", "select 5 as id", "2 5")]
     [InlineData("alter table t rename id to n", "t", "select 5 as n, 'x' as email", "2 5")]
     [InlineData("alter table t rename to u", "u", "select 5 as id, 'x' as email", "2 5")]
@@ -77,6 +79,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("alter table t drop email")]
     [InlineData("create or replace table t as select id from t")]
     public async Task Erasure_ByAColumnThatIsGone_ReachesTheEarlierVersions(string statement)
@@ -90,6 +93,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("insert into t values (3, 'x')")]
     [InlineData("update t set id = 3")]
     [InlineData("create or replace table t as from t")]
@@ -118,6 +122,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task RenamedOutput_KeepsItsPosition()
     {
         await Bed.SqlAsync("select id from fresh", s_incremental);
@@ -159,6 +164,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("alter table t add id text", "already has a column 'id'")]
     [InlineData("alter table t rename id to Email", "already has a column 'Email'")]
     [InlineData("alter table t drop emial", "Did you mean 'email'?")]
@@ -191,6 +197,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("update set * when not matched then insert *", "1.0,ida@example.org,- 2.0,bob@example.org,new 2.5,-,more")]
     [InlineData("update set note = upper(s.note)", "1,ida@example.org,- 2,bob@example.org,NEW")]
     [InlineData("delete", "1,ida@example.org")]

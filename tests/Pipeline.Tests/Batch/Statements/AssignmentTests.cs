@@ -10,6 +10,7 @@ public sealed class AssignmentTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("bigint", "12.49")]
     [InlineData("bigint", "12.5::double")]
     [InlineData("bigint", "'01067'")]
@@ -41,6 +42,7 @@ public sealed class AssignmentTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("bigint", "12.00", "12")]
     [LongData("bigint", "' -12.0 '", "-12")]
     [LongData("bigint", "'0'", "0")]

@@ -39,6 +39,7 @@ public sealed class ClusteringTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Optimize_AfterSmallInserts_LeavesTheLargeSortAloneUnlessFull()
     {
         await CreateAsync();
@@ -64,6 +65,7 @@ public sealed class ClusteringTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Optimize_KilledAtAnyWrite_IsRetriedWithTheSameRows()
     {
         await _t.UploadAsync([("a.csv", "id,v\n2,1\n3,1\n"), ("b.csv", "id,v\n1,2\n")]);

@@ -7,6 +7,7 @@ namespace Pipeline.Tests.Batch.Statements;
 public sealed class CommitOutageTests
 {
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("insert into t values (3)", "t/_delta_log/")]
     [LongData("update t set id = id + 1", "t/_delta_log/")]
     [LongData("create table u as from t", "u/_delta_log/")]

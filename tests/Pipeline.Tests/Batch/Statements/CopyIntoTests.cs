@@ -26,6 +26,7 @@ public sealed class CopyIntoTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task Table_UnderOverlapsCrashesAndRetries_HasEachFileOnce()
     {
         var kinds = Gen.Frequency((1, Gen.OneOf(Step.Add, Step.Begin, Step.End)), (1, Gen.Enum<Step>()));

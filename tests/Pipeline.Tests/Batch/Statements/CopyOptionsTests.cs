@@ -19,6 +19,7 @@ public sealed class CopyOptionsTests : IDisposable
     public void Dispose() => _lake.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Formats))]
     public async Task Files_WithAndWithoutAColumn_AreLoadedTogether_AndAddOneOnlyIfAsked(string format)
     {
@@ -36,6 +37,7 @@ public sealed class CopyOptionsTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Formats))]
     public async Task BadFiles_AreListed_AndLoadedOnceWhenCorrected(string format)
     {
@@ -70,6 +72,7 @@ public sealed class CopyOptionsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task OverlappingRuns_ThatAddAColumn_LoadTheFileOnce()
     {
         await _lake.SqlAsync("create table t (id int)");

@@ -34,6 +34,7 @@ public sealed class IncrementalTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Run_AfterFilesWereReplacedOrRowsDeleted_ReadsOnlyWhatIsNew()
     {
         await UploadAsync("a", 1);
@@ -52,6 +53,7 @@ public sealed class IncrementalTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select id from fresh")]
     [InlineData("merge into seen using fresh on false when not matched then insert *")]
     public async Task Run_ThatCrashesAtAnyWrite_NeitherRepeatsNorSkipsRows(string sql)

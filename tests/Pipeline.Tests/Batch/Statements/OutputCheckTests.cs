@@ -24,6 +24,7 @@ public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("insert into t values (2, 1, 'new')", "'unique (id)' fails for 1 key: id = 2")]
     [InlineData("update t set id = null", "'id is not null' fails for 2 rows, such as id = NULL")]
     [InlineData("create or replace table t as select * replace ('lost' as status) from t", "2 rows, such as id = 1, status = lost")]
@@ -38,6 +39,7 @@ public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Output_WithBadRows_IsNotCreated()
     {
         var fields = new { checks = s_checks, output = new { dataset = "u" } };
@@ -48,6 +50,7 @@ public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task View_KeepsItsLastGoodRows_AndIsCheckedAlsoWithNothingNew()
     {
         const string Define = "create or refresh materialized view m as from t";
@@ -64,6 +67,7 @@ public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("(3, 7, 'paid')", "", "1 row: customer = 7")]
     [LongData("(1, 1, 'paid')", "full", "1 key: id = 1")]
     [LongData("(3, 1, 'lost')", "", "status = lost")]
@@ -85,6 +89,7 @@ public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("create table u as from t", "unique (nothing)", "/checks/0: ")]
     [InlineData("create table u as from t", "id > 0) or (true", "/checks/0: Invalid SQL: expected the end of the check")]
     [InlineData("create table u as from t", "id references \"../x\"", "/checks/0: ")]

@@ -16,6 +16,7 @@ public sealed class RenameTableTests : IDisposable
     public void Dispose() => _t.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task EarlierVersions_CanBeReadAndRestored()
     {
         await CreateAsync(Bed);
@@ -29,6 +30,7 @@ public sealed class RenameTableTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Files_OfALocalTable_AreLinked()
     {
         using var bed = new BatchBed();
@@ -78,6 +80,7 @@ public sealed class RenameTableTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Erasure_BeforeOrAfterARename_ReachesTheHistory()
     {
         await CreateAsync(Bed);

@@ -27,6 +27,7 @@ public sealed class SmallWriteTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Statements))]
     public async Task Statement_KilledAfterAnyWrite_CommitsOnce(string sql, string summary, string ids)
     {
@@ -47,6 +48,7 @@ public sealed class SmallWriteTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Statements))]
     public async Task Statement_WhoseSecondAttemptRunsBeforeAnyWriteOfTheFirst_CommitsOnce(string sql, string summary, string ids)
     {

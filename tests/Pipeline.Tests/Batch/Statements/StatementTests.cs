@@ -18,6 +18,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     public void Dispose() => _t.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("update t set v = upper(v) where id > 3", "0,1,0", "1a 2b 3c 4D")]
     [InlineData("UPDATE \"T\" AS x SET x.v = 'where, from' /* set */ WHERE v IS DISTINCT FROM 'a' AND id < 3; -- end", "0,1,0",
         "1a 2where, from 3c 4d")]
@@ -47,6 +48,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("update t set w = 1", "no column 'w'")]
     [InlineData("update t set v = 1, V = 2", "assigned twice")]
     [InlineData("update t set v = 1\nwhere idd = 1", "(line 2, column 7)")]
@@ -134,6 +136,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("update t set v = 'x' where id = 4", true)]
     [InlineData("insert into t values (1, 'again')", true)]
     [InlineData("compact", true)]
@@ -161,6 +164,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Statement_ThatCrashesAtAnyWrite_IsAppliedOnce()
     {
         for (var step = 1; step <= 12; step++)

@@ -24,6 +24,7 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("insert into SALES select id + 5 from Sales", "0 1 2 5 6 7")]
     [InlineData("insert into \"SALES\" values (9)", "0 1 2 9")]
     [InlineData("delete from SALES where id in (select max(id) from sales)", "0 1")]
@@ -42,6 +43,7 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Views_InAnotherCase_AreFoundRefreshedAndDropped()
     {
         await _bed.SqlAsync("create view Big as from SALES where id > 0");

@@ -10,6 +10,7 @@ public sealed class ValuesTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("double", "7654321.987", "'inf'::float", "1,7654321.987 2,inf 3,-")]
     [InlineData("decimal(38,18)", "7654321.987654321098765432", "1E-7", "1,7654321.987654321098765432 2,0.000000100000000000 3,-")]
     [InlineData("bigint", "9007199254740995", "2e2", "1,9007199254740995 2,200 3,-")]
@@ -62,6 +63,7 @@ public sealed class ValuesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Insert_ThousandsOfFloats_KeepsEveryBit()
     {
         var random = new Random(5);

@@ -13,6 +13,7 @@ public sealed class FreshnessTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Table_IsFreshenedOnlyByRows()
     {
         await RunAsync("create table t (n int, freshness int) freshness '2 hours'", "insert into t values (1, 1), (2, 2)");
@@ -27,6 +28,7 @@ public sealed class FreshnessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task View_IsStaleSinceTheOldestChangeThatItLacks()
     {
         var later = DateTimeOffset.UtcNow.AddDays(9);

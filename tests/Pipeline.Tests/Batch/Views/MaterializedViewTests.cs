@@ -25,6 +25,7 @@ public sealed class MaterializedViewTests : IAsyncLifetime, IDisposable
     public void Dispose() => _t.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select id, v from t where v > 2", NewRow, "append,rows were only added to 't',1,1")]
     [LongData("select id, v from t where v > 2 and id > 80", Update, "partial,the changed files of 't' have only some values of 'id'")]
     [InlineData(Totals, Update, "partial,the changed files of 't' have only some values of 'p',10,1")]
@@ -86,6 +87,7 @@ public sealed class MaterializedViewTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("create materialized view t as select 1", "'t' is a table, not a materialized view")]
     [InlineData("create materialized view m as select 1", "'m' already exists")]
     [InlineData("refresh materialized view other", "There is no materialized view 'other'")]

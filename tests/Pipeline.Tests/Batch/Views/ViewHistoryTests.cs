@@ -47,6 +47,7 @@ public sealed class ViewHistoryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Refresh_InARandomHistory_EqualsTheQuery()
     {
         var histories = Gen.Select(ViewGen.Over("t"), ViewGen.Over("t"), ViewGen.Over("a"), s_step.Array[5], Gen.Bool);

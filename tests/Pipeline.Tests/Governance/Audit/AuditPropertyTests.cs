@@ -16,6 +16,7 @@ public sealed class AuditPropertyTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 4)];
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Seeds))]
     public async Task Log_OfAnyHistory_HasEachAcknowledgedRecordOnceAndShowsTampering(int seed)
     {

@@ -15,6 +15,7 @@ public sealed class JoinTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Join_TheCommandOnThePage_Registers()
     {
         await using var server = await GridServer.StartAsync(settings: new Dictionary<string, string?>

@@ -37,6 +37,7 @@ public sealed class VolunteerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Run_SeveralTasks_UploadsEveryResultAndLeavesWhenIdle()
     {
         var works = new List<Assignment>();
@@ -54,6 +55,7 @@ public sealed class VolunteerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Run_Count_LeavesAfterSoManyResults()
     {
         for (var i = 0; i < 5; i++)
@@ -125,6 +127,7 @@ public sealed class VolunteerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Server_AwayForAWhile_IsAskedAgainUntilItIsBack()
     {
         var (root, url) = (_folder["server"], _server.Url);

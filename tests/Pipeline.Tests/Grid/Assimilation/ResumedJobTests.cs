@@ -12,6 +12,7 @@ public sealed class ResumedJobTests
     private const string Fields = """, "output": "squares", "minQuorum": 1""";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(0)]
     [InlineData(2)]
     [InlineData(3)]

@@ -166,6 +166,7 @@ public sealed class LogWriterTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Snapshot_WriterDiesBetweenAnyTwoSteps_LogIsWhole()
     {
         var full = Writer();

@@ -165,6 +165,7 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Backfill_RepeatedAndOverlapping_RunsEachDateOnceAndInOrder()
     {
         await _bed.ReplaceAsync("blocked", "select date '2026-01-02' as day");
@@ -193,6 +194,7 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Subscription_WhenAJobOrStatementWritesItsInput_RunsAndRejectsALoop()
     {
         await _bed.ReplaceAsync("source", "select 1 as n");

@@ -24,6 +24,7 @@ public sealed class SqlFunctionsTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select test_parse('42') + 1, TEST_PARSE(null)", "43,-")]
     [InlineData("select test_or(a, b, c) from (values (2, null, 1.5), (null, 'abc', 2), (null, null, 1), (1, 'a', null)) t(a, b, c)",
         "- - 3.0 6.0")]
@@ -51,6 +52,7 @@ public sealed class SqlFunctionsTests : IDisposable
     public async Task Function_InAQuery_ReturnsItsValue(string sql, string rows) => Assert.Equal(rows, await _bed.SqlAsync(sql));
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select value, count(*) from book, test_words(line) group by value")]
     [InlineData("select word, count(*) from (select explode(test_words(line)) as word from book) group by word")]
     [InlineData("select word, size(collect_list(nvl(weight, 0))) from book, test_tokens(line) group by word")]
@@ -83,6 +85,7 @@ public sealed class SqlFunctionsTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select test_parse(value) as n from events, test_words(shop)", "[1] [2] [2]")]
     [InlineData("select test_parse(value) as n, count(*) as c from events, test_words(shop) group by test_parse(value)", "[1,1] [2,2]")]
     [InlineData("select test_parse(w) as n, count(*) as c from (select explode(test_words(shop)) as w from events) group by n",

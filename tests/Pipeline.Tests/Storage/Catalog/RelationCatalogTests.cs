@@ -16,6 +16,7 @@ public sealed class RelationCatalogTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Find_EachKindOfName_HasItsType()
     {
         _bed.Add("folder/a.parquet", "select 1 as n");
@@ -45,6 +46,7 @@ public sealed class RelationCatalogTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task ListViews_AfterRandomCreationsCopiesAndLossesOfMarkers_EqualsAScanOfAllNames()
     {
         var random = new Random(77);

@@ -10,6 +10,7 @@ public sealed class DailyUploadTests : IDisposable
     public void Dispose() => _t.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("A7|123|B9", "123 A7 B9", "VARCHAR")]
     [InlineData("A7|1.10", "1.10 A7", "VARCHAR")]
     [InlineData("01067|80331", "01067 80331", "VARCHAR")]
@@ -236,6 +237,7 @@ public sealed class DailyUploadTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Upload_AgainAfterAnErasure_ReplacesTheRestOfTheFile(bool compacts)

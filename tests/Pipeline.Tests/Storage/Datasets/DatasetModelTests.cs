@@ -17,6 +17,7 @@ public sealed class DatasetModelTests(ITestOutputHelper output)
     private const int Steps = 25;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Dataset_AfterRandomStepsAndFaults_HasEveryAcknowledgedRowOnce()
     {
         string[] situations = ["compacted repeat", "conflict", "fault", "job", "rejected", "widened"];

@@ -22,6 +22,7 @@ public sealed class DeltaLogTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(null, 0)]
     [InlineData("""{"version":100}""", 100)]
     [InlineData("""{"version":77}""", 0)]

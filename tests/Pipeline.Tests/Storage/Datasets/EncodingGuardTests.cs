@@ -10,6 +10,7 @@ public sealed class EncodingGuardTests : IDisposable
     public void Dispose() => _t.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(0, 5, "column 'id' is compressed with Hadoop's LZ4")]
     [InlineData(0, 3, "the codec LZO")]
     [InlineData(9, 1, "INT64 values in the encoding BYTE_STREAM_SPLIT")]

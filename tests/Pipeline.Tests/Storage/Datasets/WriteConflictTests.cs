@@ -41,6 +41,7 @@ public sealed class WriteConflictTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select n + 10 as n, p from t where p = 1", "replace-partitions", "p=2", "11 2 3")]
     [InlineData("select n + 10 as n, p from t where p = 1", "replace-partitions", "p=1", null)]
     [InlineData("select n + 10 as n, 2::BIGINT as p from t where p = 1", "replace-partitions", "p=2", null)]

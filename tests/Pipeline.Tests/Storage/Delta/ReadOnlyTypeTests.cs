@@ -12,6 +12,7 @@ public sealed class ReadOnlyTypeTests
     private const string Annotated = "{a: 'x'}::VARIANT";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("'variant'", "v ->> 'a', v is null", "-,true 1,false x,false", $"unnest([{Plain}, NULL])", Annotated)]
     [InlineData("'variant'", "v is null", "true", "{value: unhex('00'), metadata: unhex('010000')}")]
     [InlineData("{'type':'array','elementType':'variant','containsNull':true}", "v[1] ->> 'a'", "1", $"[{Plain}]")]

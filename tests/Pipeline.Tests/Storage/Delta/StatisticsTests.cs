@@ -30,6 +30,7 @@ public sealed class StatisticsTests
         Assert.Equal(expected, Bounds(type, written).Max);
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("@", "z", false)]
     [InlineData("@", "z", true)]
     [InlineData("{'at': [@]}", "z.at[1]", false)]

@@ -15,6 +15,7 @@ public sealed class TableRulesTests : IDisposable
     public void Dispose() => _t.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("upload", "null::int as sku, 1 as n")]
     [InlineData("upload", "1 as n")]
     [InlineData("upload --replace", "null::int as sku")]
@@ -145,6 +146,7 @@ public sealed class TableRulesTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("delta.logRetentionDuration", "interval 60 days", true)]
     [InlineData("delta.enableExpiredLogCleanup", "False", true)]
     [InlineData("delta.logRetentionDuration", "interval 20 days", false)]

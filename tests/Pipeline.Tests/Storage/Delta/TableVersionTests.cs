@@ -49,6 +49,7 @@ public sealed class TableVersionTests : IDisposable
 
     // Whatever the log is cut to, a reader who comes later sees the same rows and the same versions within the retention.
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Commit_ManyTimes_KeepsTheLogShortAndItsVersionsWhole()
     {
         for (var i = 0; i < 450; i++)

@@ -14,6 +14,7 @@ public sealed class TransactionTests : IDisposable
     public void Dispose() => _duck.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]
@@ -49,6 +50,7 @@ public sealed class TransactionTests : IDisposable
 
     // Each name is shown as the values of its table, as the query of its view, or as a dash.
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("table n, rename a b, rename n a", "2 1 - old")]
     [InlineData("drop v, table v, view n", "1 - new 2")]
     [LongData("table a, rename a b", "- 1,2 - old")]

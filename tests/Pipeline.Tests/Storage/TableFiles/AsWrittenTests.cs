@@ -30,6 +30,7 @@ public sealed class AsWrittenTests : IDisposable
         Assert.Equal((expected, null), await ReadAsync("a.csv", text));
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("n,s\n1,a\n,\n\n2,b\n", "n BIGINT, s VARCHAR: 1|a 2|b", "Skipped 2 empty rows")]
     [InlineData("Sales of May\n\nn,s\n1,a\n", "n BIGINT, s VARCHAR: 1|a", "Skipped 2 lines above the table")]
     [InlineData("n,s\n1, a\n2, \n", "n BIGINT, s VARCHAR: 1|a 2|null", "Trimmed spaces around 2 values in 's'")]
@@ -67,6 +68,7 @@ public sealed class AsWrittenTests : IDisposable
         Assert.Equal((expected, null), await ReadAsync("a.csv", text, new TextOptions { Keep = KeepOptions.All }));
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("20260102", "DATE", "2026-01-02")]
     [InlineData("1234567890123456.77", "DECIMAL(18,2)", "1234567890123456.77")]
     [InlineData("1.123456789012345678", "DECIMAL(38,18)", "1.123456789012345678")]
@@ -145,6 +147,7 @@ public sealed class AsWrittenTests : IDisposable
         cause, (await Assert.ThrowsAsync<DamagedFileException>(() => ReadAsync("a.json", text))).Message, StringComparison.Ordinal);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Convert_Workbook_KeepsItsStringsAndReportsItsErrors()
     {
         using var book = new XLWorkbook();

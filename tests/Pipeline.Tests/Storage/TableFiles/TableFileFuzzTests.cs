@@ -21,6 +21,7 @@ public sealed class TableFileFuzzTests
     private static readonly TextOptions s_options = TextOptions.None with { Encoding = "utf-8" };
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task Convert_MutatedText_IsReadOrRejected() => FuzzAsync("a.csv", 300, s_texts);
 
     [Fact]
@@ -32,6 +33,7 @@ public sealed class TableFileFuzzTests
         FuzzAsync("a.json", 25, """[{"id":1,"tags":["a"],"of":{"x":1.5}},{"id":2,"of":null}]"""u8.ToArray());
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Convert_MutatedArchive_IsReadOrRejected()
     {
         using var zstd = new ZstdSharp.Compressor();
@@ -50,6 +52,7 @@ public sealed class TableFileFuzzTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public Task Convert_MutatedAvro_IsReadOrRejected() => FuzzAsync("a.avro", 1_000,
     [
         AvroFiles.Write(AvroFiles.Capture, AvroFiles.Event(1, "a", "{}")), .. AvroTests.Compressed.Values.Select(Convert.FromBase64String),

@@ -61,6 +61,7 @@ public sealed class TableFileTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Convert_JsonWithManyNumbersInQuotes_KeepsEachInItsRow()
     {
         var json = string.Join('\n', Enumerable.Range(0, 300_000).Select(i => i % 3 == 0 ? $"{{\"n\":{i}}}" : $"{{\"n\":{i},\"v\":\"{i}\"}}"));

@@ -96,6 +96,7 @@ public sealed class TextTableTests : IDisposable
 
     // What a value looks like is not what it is: postcodes, article numbers, versions, identifiers.
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("01067 80331", "VARCHAR", "01067 80331")]
     [InlineData("4006381333931 1", "BIGINT", "4006381333931 1")]
     [InlineData("12345678901234567890 1", "VARCHAR", "12345678901234567890 1")]

@@ -14,6 +14,7 @@ public sealed class TruncatedFileTests
     private static readonly byte[] s_text = Encoding.UTF8.GetBytes($"n\n{string.Join('\n', Enumerable.Range(500, 60))}\n");
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("gz")]
     [InlineData("zst")]
     [InlineData("zip")]
@@ -90,6 +91,7 @@ public sealed class TruncatedFileTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Send_CompressedFile_SendsAllOfItsRowsOrNone()
     {
         await using var app = new AppFolder();

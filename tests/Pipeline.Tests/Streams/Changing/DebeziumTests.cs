@@ -18,6 +18,7 @@ public sealed class DebeziumTests
     private const string Seven = """{"id":2,"shop":"north","qty":7,"t":"2026-01-31T10:00:02"}""";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Paths + Timed, Hours, """["north",6,1]""")]
     [InlineData(TableBed.Debezium + Timed, Hours, """["north",6,1]""")]
     [InlineData(Paths + Timed, "select count(*) from events where op = 'u' group by tumble(t, '1 hour')", "[1]")]
@@ -32,6 +33,7 @@ public sealed class DebeziumTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Window_OfAStreamThatAnEarlierVersionStored_StaysOpenUntilTheSpecIsAppliedAgain()
     {
         await using var table = new TableBed();
@@ -51,6 +53,7 @@ public sealed class DebeziumTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Paths, """{"id":1,"shop":null,"qty":null}""", """["north",12,2]""")]
     [InlineData(TableBed.Debezium, """{"id":1,"shop":"","qty":0,"t":0}""", """["north",12,2]""")]
     [InlineData(TableBed.Debezium + """, "primaryKey": ["id"] """, """{"id":1}""", """["north",7,1]""")]
@@ -68,6 +71,7 @@ public sealed class DebeziumTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select shop, count(*) from events group by shop", new string[0])]
     [InlineData("select count(*), sum(qty) from events", new[] { "[0,null]" })]
     public async Task Delete_OfARowThatWasNeverSeen_GivesNoNegativeCount(string query, string[] expected)
@@ -122,6 +126,7 @@ public sealed class DebeziumTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Pseudonyms_ReplaceBothImages_WithAndWithoutTheEnvelope()
     {
         await using var table = new TableBed();
@@ -157,6 +162,7 @@ public sealed class DebeziumTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Paths + Timed, "select max(qty) from events group by tumble(t, '1 hour')", "does not support retractions")]
     [InlineData(Paths + Timed, "select count(*) from events group by session(t, '1 hour')", "support retractions")]
     [InlineData(Paths + """, "format": "debezium" """, "select 1 from events", "paths start at the row")]

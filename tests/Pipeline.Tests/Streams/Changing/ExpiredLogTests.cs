@@ -7,6 +7,7 @@ public sealed class ExpiredLogTests
     private const string MoreTotals = "select count(*), sum(qty::double), count(id) from events";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(0)]
     [InlineData(1)]
     public async Task Apply_OfTheSameSpecAfterAnUpgrade_Continues(int layout)
@@ -23,6 +24,7 @@ public sealed class ExpiredLogTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Replay_OfExpiredEvents_IsRejectedUntilTheSpecAllowsIt()
     {
         await using var table = new TableBed();
@@ -41,6 +43,7 @@ public sealed class ExpiredLogTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Replay_OfALogThatWasTrimmedBeforeTheStreamBegan_LosesNothing()
     {
         await using var table = new TableBed();

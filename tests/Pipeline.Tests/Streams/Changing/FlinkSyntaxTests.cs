@@ -9,6 +9,7 @@ public sealed class FlinkSyntaxTests
     private const string Stamped = "(select *, PROCTIME() as seen from trades) t";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select `id` as `the ``id```, '`symbol`' /* `time */ from trades", """[7,"`symbol`"]""")]
     [InlineData("select DATE_FORMAT(`time`, 'yyyy-MM-dd HH:mm:ss.SSS') from trades", """["2026-01-31 12:01:05.250"]""")]
     [InlineData("select date_format(date_trunc('hour', time), 'd MMM ''at'' h a, 100%') from trades", """["31 Jan at 12 PM, 100%"]""")]

@@ -7,6 +7,7 @@ public sealed class KeyedTableTests
     private const string Local = TableBed.Keyed + """, "partitionKey": ["id"] """;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task HubSink_GetsChangesAndDeletes_WhileOtherSinksGetTheTable()
     {
         await using var table = new TableBed();
@@ -35,6 +36,7 @@ public sealed class KeyedTableTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select shop, sum(qty) as n from events group by shop", """{"shop":"b","n":4}""")]
     [InlineData("select sum(qty) as n from events group by shop", """{"n":1,"__deleted":true} {"n":4}""")]
     [InlineData("select upper(shop) as s, sum(qty) as n from events group by 1 having n < 3", """{"s":"B","__deleted":true}""")]
@@ -55,6 +57,7 @@ public sealed class KeyedTableTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task HubSink_AddedLater_GetsAllRowsOnce()
     {
         await using var table = new TableBed();
@@ -74,6 +77,7 @@ public sealed class KeyedTableTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Rows_WithATimeToLive_LeaveTheResultAndTheState_EvenWithoutEvents()
     {
         await using var table = new TableBed();
@@ -97,6 +101,7 @@ public sealed class KeyedTableTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Tombstones_AfterAnHour_LeaveTheStateWithTheirRows()
     {
         await using var table = new TableBed();
@@ -129,6 +134,7 @@ public sealed class KeyedTableTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Erasure_ByAColumnOutsideThePrimaryKey_RemovesTheRowFromTheStateAndFromPendingChanges()
     {
         await using var table = new TableBed();
@@ -173,6 +179,7 @@ public sealed class KeyedTableTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task LatestValues_WithArgMaxNull_AreThoseOfOneEvent()
     {
         await using var table = new TableBed();

@@ -23,6 +23,7 @@ public sealed class StaleRowTests : IAsyncLifetime, IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select id as k, price as n from trades", "select id as k, price * 1 + 1 - price as n from trades", true)]
     [LongData("select id as k, 1 as n from trades", "select id as k, 1 as n from trades where price > 1", false)]
     [InlineData("select id as k, 1 as n from trades", "select id + 9 as k, 1 as n from trades", false)]

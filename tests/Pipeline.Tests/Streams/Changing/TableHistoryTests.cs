@@ -18,6 +18,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(WithKey, "select id, qty from events")]
     [InlineData(TableBed.Debezium, "select id, sum(qty) as qty from events group by id")]
     public async Task Truncate_DeletesTheRowsBeforeIt_AlsoInAReplay(string fields, string query)
@@ -37,6 +38,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("\"__debezium_unavailable_value\"")]
     [InlineData("\"X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ==\"")]
     [InlineData("[\"__debezium_unavailable_value\"]")]
@@ -97,6 +99,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Hub_RecreatedWithMoreEvents_IsAnAlarm_AndARewindKeepsTheOldRows()
     {
         await _table.PutAsync(WithKey, "select id, qty from events", Copy);
@@ -120,6 +123,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Rewind_ThatWouldEraseRowsWithoutAKey_IsRefused()
     {
         await _table.PutAsync(TableBed.Debezium, "select id, sum(qty) as qty from events group by id", Copy);
@@ -193,6 +197,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Stream_ThatSplitsTheKeysOfItsSink_IsRepartitionedWithItsState()
     {
         await using var table = new TableBed(partitions: 3);
@@ -215,6 +220,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Stream_WhoseStateIsPartitionedInAnotherWay_StopsUntilItIsRewound()
     {
         // Layout 1 has this query in one partition, and the current one partitions it by id.
@@ -239,6 +245,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select qty from (select *, row_number() over (partition by id order by proctime() desc) as n from events) where n = 1")]
     [LongData("select qty from events qualify row_number() over (partition by id order by t desc) = 1")]
     [LongData("select qty from events order by t desc limit 1")]
@@ -257,6 +264,7 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Delete_AfterAReferenceTableChanged_LeavesTheTotals(bool isUpgraded)

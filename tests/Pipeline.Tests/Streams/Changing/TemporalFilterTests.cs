@@ -39,6 +39,7 @@ public sealed class TemporalFilterTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Events_ThatHaveAged_LeaveTheResultAndTheStateOfAnIdleStream()
     {
         await using var table = new TableBed();

@@ -16,6 +16,7 @@ public sealed class TotalsPaceTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(1000, 1, true)]
     [InlineData(1000, 200, false)]
     [InlineData(1, 1, false)]

@@ -11,6 +11,7 @@ public sealed class WindowTableTests
     private const string Group = "group by window_start, symbol, w.window_end";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("table(tumble(table trades, descriptor(`time`), interval '7' minutes))", 420, 420, 0)]
     [InlineData("tumble(trades, time, interval '1 minute', interval '10' second)", 60, 60, 10)]
     [InlineData("TABLE(HOP(TABLE trades, DESCRIPTOR(time), INTERVAL '7' MINUTES, INTERVAL '14' MINUTES))", 420, 840, 0)]

@@ -11,6 +11,7 @@ public sealed class PlanSnapshotTests
     private static readonly string s_path = Path.Combine(Repository.Root, "tests", "Pipeline.Tests", "Streams", "Plans", "plans.txt");
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Plans_OfEveryKind_AreAsRecorded()
     {
         var plans = (await File.ReadAllTextAsync(s_path)).ReplaceLineEndings("\n").TrimEnd().Split("\n\n");

@@ -11,6 +11,7 @@ public sealed class ProcessFunctionTests
     private const string Process = """ "process": { "function": "bursts", "key": ["symbol"] } """;
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Function_WithEventsOutOfOrderAndRestarts_EqualsDuckDb()
     {
         var random = new Random(TestTier.Seed(3));
@@ -36,6 +37,7 @@ public sealed class ProcessFunctionTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Exception_NamesTheKeyAndTheEvent_AndANewVersionContinuesWithTheState()
     {
         using var bed = new StreamBed();
@@ -58,6 +60,7 @@ public sealed class ProcessFunctionTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(1, Query, Process)]
     [InlineData(2, Query, Process)]
     [InlineData(2, "select id, lag(price) over (partition by symbol order by time) from trades", "\"name\": \"s\"")]
@@ -91,6 +94,7 @@ public sealed class ProcessFunctionTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Erasure_RemovesTheStateAndTheTimersOfItsKey()
     {
         using var bed = new StreamBed();

@@ -8,6 +8,7 @@ public sealed class KeySplitTests
     private const string Totals = "select symbol, count(*) as n from trades group by symbol";
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(StreamBed.Bars, true)]
     [InlineData(Totals, true)]
     [InlineData("select id, lag(price) over (partition by symbol order by time) as before from trades", true)]

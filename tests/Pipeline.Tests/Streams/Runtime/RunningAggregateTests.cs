@@ -3,6 +3,7 @@ namespace Pipeline.Tests.Streams.Runtime;
 public sealed class RunningAggregateTests
 {
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("partition by symbol order by time", ", lag(price) over w")]
     [InlineData("order by time rows unbounded preceding", "")]
     public async Task Aggregates_OverAllEarlierEvents_EqualDuckDb_ThroughRestartsAndAnUpdate(string window, string more)

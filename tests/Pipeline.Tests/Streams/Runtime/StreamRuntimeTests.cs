@@ -80,6 +80,7 @@ public abstract class StreamRuntimeTests(bool hasLeases) : IDisposable
 
     // A correction that begins again has read them already: sent again, they would count twice.
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Poison_ReadAgainByACorrection_LeavesTheQuarantine()
     {
         await using var host = _bed.Host();

@@ -48,6 +48,7 @@ public sealed class UpsertSinkTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Stream_OfAChangingTable_KeepsTheDatasetEqualToIt()
     {
         await using var table = new TableBed();

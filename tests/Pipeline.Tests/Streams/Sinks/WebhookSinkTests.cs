@@ -179,6 +179,7 @@ public sealed class WebhookSinkTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("https://example.net/hook", null)]
     [InlineData("http://localhost:8080/hook", null)]
     [InlineData("http://[::1]:8080/", null)]
@@ -234,6 +235,7 @@ public sealed class WebhookSinkTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("127.0.0.1", "rebound.example.net", false)]
     [InlineData("::ffff:127.0.0.1", "rebound.example.net", false)]
     [InlineData("10.1.2.3", "rebound.example.net", false)]
