@@ -338,6 +338,8 @@
       href: internals/contributing.md
     - name: Testing
       href: internals/testing.md
+    - name: Versions that only a deployment resolves
+      href: internals/deployed-versions.md
   - name: Design
     items:
     - name: Query planning
