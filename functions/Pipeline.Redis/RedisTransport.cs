@@ -18,10 +18,6 @@ internal sealed class RedisTransport(string connectionString, TokenCredential? c
     public const string ClientIdSetting = "PipelineRedisClientId";
     public const string RegionSetting = "PipelineRedisRegion";
 
-    private const int CommandTimeoutMs = 30_000;
-
-    private static readonly TokenRequestContext s_scope = new(["https://redis.azure.com/.default"]);
-
     public string Name => "redis";
 
     public string? ResidencyFault =>
@@ -34,12 +30,14 @@ internal sealed class RedisTransport(string connectionString, TokenCredential? c
         return new RedisTransport(configuration[Setting]!, identity, isInAppRegion, time);
     }
 
-    // Each task has its own connections: a blocking pop would hold up the commands of others, and no token expires in an idle one.
+    // Each task has its own connections: a blocking pop would hold up the commands of others.
     public async Task<IPeerChannel> OpenAsync(PeerGroup group, CancellationToken ct)
     {
         try
         {
-            return await RedisChannel.OpenAsync(await OptionsAsync(ct), group, time);
+            var options = ReadOptions();
+            var signIn = credential is null ? null : await RedisSignIn.StartAsync(credential, options, time, ct);
+            return await RedisChannel.OpenAsync(options, signIn, group, time);
         }
         catch (Exception e) when (RedisChannel.IsFailure(e) || e is ArgumentException or AuthenticationFailedException)
         {
@@ -49,14 +47,13 @@ internal sealed class RedisTransport(string connectionString, TokenCredential? c
         }
     }
 
-    private async Task<ConfigurationOptions> OptionsAsync(CancellationToken ct)
+    private ConfigurationOptions ReadOptions()
     {
         var options = ConfigurationOptions.Parse(connectionString);
         options.AbortOnConnectFail = true;
         options.BacklogPolicy = BacklogPolicy.FailFast;
-        options.SyncTimeout = options.AsyncTimeout = CommandTimeoutMs;
+        options.SyncTimeout = options.AsyncTimeout = (int)RedisChannel.ReplyTimeout.TotalMilliseconds;
         options.CommandMap = CommandMap.Create(["SUBSCRIBE"], available: false);
-        if (credential is not null) options.Password = (await credential.GetTokenAsync(s_scope, ct)).Token;
         return options;
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -128,6 +130,19 @@ public sealed class RedisTransportTests : ExchangeContract, IAsyncLifetime
     {
         await ConnectAsync();
         var transport = new RedisTransport($"{Server.Address},password=mistaken,connectRetry=1", null, false, TimeProvider.System);
+
+        var error = await Assert.ThrowsAsync<ExchangeException>(() => transport.OpenAsync(Group, default));
+
+        Assert.Matches(@"^Redis cannot be reached \(\w+\)\. Check the setting PipelineRedisConnection\.$", error.Message);
+    }
+
+    [Fact]
+    public async Task Open_WhereNoServerListens_Fails_AndNamesTheSetting()
+    {
+        using var unused = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var address = $"127.0.0.1:{((IPEndPoint)unused.LocalEndPoint!).Port}";
+        var transport = new RedisTransport($"{address},ssl=true,connectRetry=1,connectTimeout=200", null, false, TimeProvider.System);
 
         var error = await Assert.ThrowsAsync<ExchangeException>(() => transport.OpenAsync(Group, default));
 
