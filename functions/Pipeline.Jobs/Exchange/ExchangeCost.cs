@@ -19,16 +19,18 @@ internal sealed record ExchangeCost(double Latency, double SecondsPerByte)
     public double Of(double bytes) => Latency + (bytes * SecondsPerByte);
 
     /// <summary>Measures a transport or, if it does not work, the blobs that would replace it.</summary>
+    /// <returns>The words for what was measured, with the reason for a fallback, and the cost.</returns>
     public static async Task<(string Transport, ExchangeCost Cost)> MeasureOrFallBackAsync(
         PeerExchange exchange, string transport, string folder, CancellationToken ct)
     {
         try
         {
-            return (transport, await MeasureAsync(exchange, transport, folder, ct));
+            return (TransportChoice.Describe(transport), await MeasureAsync(exchange, transport, folder, ct));
         }
-        catch (ExchangeException)
+        catch (ExchangeException e)
         {
-            return (BlobTransport.TransportName, await MeasureAsync(exchange, BlobTransport.TransportName, folder, ct));
+            var description = $"{BlobTransport.TransportName}, as {TransportChoice.Describe(transport)} failed: {e.Message.TrimEnd('.')}";
+            return (description, await MeasureAsync(exchange, BlobTransport.TransportName, folder, ct));
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed class LayoutPlanner(SimulationSpec spec, InstancePool pool, long
         var (transport, exchange) = await measureExchange();
         var best = Fastest(compute, exchange);
         return Choice(best, StepSeconds(best, compute, exchange), $"a step takes {Milliseconds(compute.StepSeconds)} on one core, and a "
-            + $"message {Milliseconds(exchange.Latency)} through {TransportChoice.Describe(transport)}");
+            + $"message {Milliseconds(exchange.Latency)} through {transport}");
     }
 
     /// <summary>The layout with the fewest hosts that is nearly as fast as any.</summary>

@@ -86,7 +86,7 @@ internal sealed class WorkerPlanner(
         };
         return Chosen(Fastest(cost, exchange, job.Index.Rounds, overhead, max, tolerance), string.Create(CultureInfo.InvariantCulture,
             $"each of {job.Index.Rounds:N0} rounds takes {1000 * cost.ComputeSeconds(1):N0} ms on one core, and an exchange about "
-            + $"{1000 * cost.ExchangeSeconds(2, exchange):N0} ms through {TransportChoice.Describe(transport)}"));
+            + $"{1000 * cost.ExchangeSeconds(2, exchange):N0} ms through {transport}"));
 
         TrainingChoices Chosen(int workers, string reason) =>
             choices with { Workers = workers, WorkersReason = $"Chose {ReadReport.Plural(workers, "worker")}: {reason}." };

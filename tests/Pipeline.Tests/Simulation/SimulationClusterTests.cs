@@ -123,6 +123,14 @@ public sealed class SimulationClusterTests(SimulationClusterTests.Fixture fixtur
         Assert.Matches("^Chose 1 host, .* and 1 inner step: a step takes .* too short", Assert.Single(job.Output!.Warnings!));
     }
 
+    [Fact]
+    public async Task Probe_OfATransportThatIsDown_MeasuresBlobs_AndSaysWhy()
+    {
+        var (transport, _) = await ExchangeCost.MeasureOrFallBackAsync(_cluster.AnyHost().Get<PeerExchange>(), "redis", "probe/", default);
+
+        Assert.Equal("blobs, as Redis failed: It is down", transport);
+    }
+
     private List<StorageRequest> Requests(string method, string folder) =>
         _cluster.Storage.TakeRequests()
             .FindAll(request => request.Method == method && request.FullPath.Contains(folder, StringComparison.Ordinal));
