@@ -81,6 +81,10 @@ param instanceMemoryMB 2048 | 4096
 @maxValue(1000)
 param maximumInstanceCount int
 
+@description('Cores of the regional Flex Consumption quota that the app can use.')
+@minValue(2)
+param coreQuota int = 250
+
 @description('Always-ready instances, as comma-separated GROUP=COUNT pairs: http=1,durable=1,function:StreamHub1=2.')
 param alwaysReady string = ''
 
@@ -419,6 +423,7 @@ module app 'modules/function-app.bicep' = {
     tags: tags
     instanceMemoryMB: instanceMemoryMB
     maximumInstanceCount: maximumInstanceCount
+    coreQuota: coreQuota
     alwaysReady: warm
     zoneRedundant: zoneRedundant
     identityId: identity.outputs.id

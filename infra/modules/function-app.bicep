@@ -15,6 +15,9 @@ param instanceMemoryMB 2048 | 4096
 @maxValue(1000)
 param maximumInstanceCount int
 
+@description('Cores of the regional quota that the app can use. An instance has one for each 2,048 MB.')
+param coreQuota int
+
 param alwaysReady AlwaysReady[]
 
 @description('Spread instances over three availability zones.')
@@ -273,7 +276,7 @@ module settings 'app-settings.bicep' = {
         // Data may be bound to regions; this is where the app is.
         PipelineRegion: location
         PipelineSpillLimit: '${spillLimitMB}MB'
-        PipelineMaxSlots: string(maximumInstanceCount * activitiesAtOnce)
+        PipelineMaxSlots: string(min(maximumInstanceCount, coreQuota * 2048 / instanceMemoryMB) * activitiesAtOnce)
         PipelineDataRetentionDays: string(dataRetentionDays)
         PipelineShuffleHub: shuffleHub
         PipelineUploadHub: vnetEnabled ? uploadHub : unusedHub

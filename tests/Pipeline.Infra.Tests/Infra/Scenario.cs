@@ -18,7 +18,7 @@ internal sealed record Scenario(string Name, params (string Name, string Value)[
         new("private", ("PIPELINE_VNET_ENABLED", "true"), ("PIPELINE_ALERT_EMAIL", "operators@example.com"),
             ("PIPELINE_ENTRA_CLIENT_ID", "none")),
         new("private-scheduler", ("PIPELINE_VNET_ENABLED", "true"), ("PIPELINE_DURABLE_BACKEND", "durableTaskScheduler"),
-            ("PIPELINE_REDIS_SKU", "Balanced_B0"),
+            ("PIPELINE_REDIS_SKU", "Balanced_B0"), ("PIPELINE_MAXIMUM_INSTANCES", "1000"),
             ("PIPELINE_DURABLE_TASK_SKU", "Dedicated"), ("PIPELINE_ZONE_REDUNDANT", "true"), ("PIPELINE_INSTANCE_MEMORY_MB", "4096")),
         new("scheduler", ("PIPELINE_DURABLE_BACKEND", "durableTaskScheduler"), ("PIPELINE_INPUT_HUBS", "a, b, c, d"), ("PIPELINE_OUTPUT_HUBS", "executions"),
             ("PIPELINE_ALWAYS_READY", "http=1,function:StreamHub1=2")),

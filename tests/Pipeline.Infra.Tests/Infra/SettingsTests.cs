@@ -26,6 +26,12 @@ public partial class SettingsTests
         Assert.All(AppCode.Containers, container => Assert.Matches("^[a-z][a-z0-9-]{2,62}$", container));
     }
 
+    [SkippableTheory]
+    [InlineData("public", "100")]
+    [InlineData("private-scheduler", "375")] // Of its 1,000 instances with two cores and three slots, 125 fit the quota.
+    public void MaxSlots_AreThoseOfTheInstancesThatFitTheCoreQuota(string scenario, string slots) =>
+        Assert.Equal(slots, Deployment.OfScenario(scenario).Settings["PipelineMaxSlots"]);
+
     [Fact]
     public void Code_EverySettingThatItAsksFor_IsNamedLikeOne()
     {
