@@ -176,6 +176,8 @@ var dataStorageName = '${abbreviations.storageStorageAccounts}data${token}'
 var undeliveredStorageName = '${abbreviations.storageStorageAccounts}dead${token}'
 var workspaceName = '${abbreviations.operationalInsightsWorkspaces}${token}'
 var eventHubsName = '${abbreviations.eventHubNamespaces}${token}'
+var redisName = '${abbreviations.cacheRedisEnterprise}${token}'
+var redisAddress = '${redisName}.${location}.redis.azure.net:10000'
 var undeliveredContainerName = 'undelivered-events'
 
 var shuffleHub = 'pipeline-shuffle'
@@ -335,19 +337,6 @@ module durableTask 'modules/durable-task-scheduler.bicep' = if (durableBackend =
   }
 }
 
-module redis 'modules/redis.bicep' = if (redisSku != 'none') {
-  scope: group
-  name: 'redis'
-  params: {
-    name: '${abbreviations.cacheRedisEnterprise}${token}'
-    location: location
-    tags: tags
-    principalId: identity.outputs.principalId
-    sku: redisSku
-    publicNetworkAccess: publicNetworkAccess
-  }
-}
-
 module network 'modules/network.bicep' = if (vnetEnabled) {
   scope: group
   name: 'network'
@@ -388,16 +377,6 @@ module network 'modules/network.bicep' = if (vnetEnabled) {
           zones: ['privatelink.servicebus.windows.net']
         }
       ],
-      redisSku != 'none'
-        ? [
-            {
-              name: 'redis'
-              serviceId: redis!.outputs.id
-              groupId: 'redisEnterprise'
-              zones: ['privatelink.redis.azure.net']
-            }
-          ]
-        : [],
       durableBackend == 'durableTaskScheduler'
         ? [
             {
@@ -446,7 +425,8 @@ module app 'modules/function-app.bicep' = {
     taskHub: taskHub
     durableTaskEndpoint: durableTask.?outputs.endpoint
     hasRedis: redisSku != 'none'
-    redisConnection: redis.?outputs.connection
+    // The postprovision hook creates the cache, so that its failure cannot fail this deployment. Its address follows from its name.
+    redisConnection: '${redisAddress},ssl=true,user=${identity.outputs.principalId}'
     vnetEnabled: vnetEnabled
     subnetId: network.?outputs.appSubnetId
     workspaceId: monitoring.outputs.workspaceId
@@ -459,7 +439,7 @@ module app 'modules/function-app.bicep' = {
 }
 
 // Who calls the app comes through an endpoint too. It is made last: the app needs the network's subnet.
-module appEndpoint 'modules/app-endpoint.bicep' = if (vnetEnabled) {
+module appEndpoint 'modules/added-endpoint.bicep' = if (vnetEnabled) {
   scope: group
   name: 'app-endpoint'
   params: {
@@ -467,7 +447,10 @@ module appEndpoint 'modules/app-endpoint.bicep' = if (vnetEnabled) {
     networkName: '${abbreviations.networkVirtualNetworks}${token}'
     location: location
     tags: tags
-    appId: app.outputs.id
+    serviceName: 'app'
+    serviceId: app.outputs.id
+    groupId: 'sites'
+    zoneName: 'privatelink.azurewebsites.net'
   }
 }
 
@@ -509,3 +492,10 @@ output AZURE_LOG_WORKSPACE string = workspaceName
 output AZURE_ALERT_GROUP string = '${abbreviations.insightsActionGroups}${token}'
 output AZURE_ALERT_EMAIL string = alertEmail
 output AZURE_ALERT_LAG_EVENTS string = string(streamsEnabled ? streamLagEvents : 0)
+
+// For the postprovision hook, which deploys modules/redis.bicep if the cache has a name.
+output AZURE_REDIS_NAME string = redisSku != 'none' ? redisName : ''
+output AZURE_REDIS_SKU string = redisSku
+output AZURE_REDIS_ENDPOINT_NAME string = '${abbreviations.networkPrivateEndpoints}${token}-redis'
+output AZURE_IDENTITY_NAME string = identityName
+output AZURE_VIRTUAL_NETWORK string = vnetEnabled ? '${abbreviations.networkVirtualNetworks}${token}' : ''

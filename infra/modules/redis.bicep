@@ -1,20 +1,28 @@
 metadata description = 'Azure Managed Redis, which carries the messages of simulations and trainings between instances.'
 
-import { Tags } from 'types.bicep'
+// The postprovision hook deploys this. A region may lack capacity for a cache, and the app works without one.
 
 param name string
-param location string
-param tags Tags
+param location string = resourceGroup().location
+param environmentName string
 
-@description('Principal id of the managed identity of the app.')
-param principalId string
+@description('Name of the managed identity of the app.')
+param identityName string
 
 @description('Size of the cache, such as Balanced_B0.')
 param sku string
 
-param publicNetworkAccess 'Enabled' | 'Disabled'
+@description('The virtual network from which alone the cache is reached. Empty means a public address.')
+param networkName string
 
-var port = 10000
+@description('Name of the private endpoint in that network.')
+param endpointName string
+
+var tags = { 'azd-env-name': environmentName }
+
+resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2024-11-30' existing = {
+  name: identityName
+}
 
 resource cache 'Microsoft.Cache/redisEnterprise@2025-07-01' = {
   name: name
@@ -27,7 +35,7 @@ resource cache 'Microsoft.Cache/redisEnterprise@2025-07-01' = {
     // Lost messages cost a job one rollback, which is cheaper than a replica.
     highAvailability: 'Disabled'
     minimumTlsVersion: '1.2'
-    publicNetworkAccess: publicNetworkAccess
+    publicNetworkAccess: empty(networkName) ? 'Enabled' : 'Disabled'
   }
 }
 
@@ -39,7 +47,7 @@ resource database 'Microsoft.Cache/redisEnterprise/databases@2025-07-01' = {
     clientProtocol: 'Encrypted'
     clusteringPolicy: 'EnterpriseCluster'
     evictionPolicy: 'NoEviction'
-    port: port
+    port: 10000
   }
 }
 
@@ -49,12 +57,24 @@ resource access 'Microsoft.Cache/redisEnterprise/databases/accessPolicyAssignmen
   properties: {
     accessPolicyName: 'default'
     user: {
-      objectId: principalId
+      objectId: identity.properties.principalId
     }
   }
 }
 
-output id string = cache.id
-
-@description('Host, port and user. The app signs in with its identity.')
-output connection string = '${cache.properties.hostName}:${port},ssl=true,user=${principalId}'
+module endpoint 'added-endpoint.bicep' = if (!empty(networkName)) {
+  name: 'redis-endpoint'
+  params: {
+    name: endpointName
+    networkName: networkName
+    location: location
+    tags: tags
+    serviceName: 'redis'
+    serviceId: cache.id
+    groupId: 'redisEnterprise'
+    zoneName: 'privatelink.redis.azure.net'
+  }
+  dependsOn: [
+    access // A cache accepts one change at a time.
+  ]
+}

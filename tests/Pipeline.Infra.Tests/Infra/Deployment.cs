@@ -68,6 +68,12 @@ internal sealed partial class Deployment
         ("eventHubsHostName", string.Concat(Of("Microsoft.EventHub/namespaces").Select(hubs => $"{hubs.Name}.servicebus.windows.net"))),
         ("streamLagEvents", int.Parse(Output("AZURE_ALERT_LAG_EVENTS"), CultureInfo.InvariantCulture)));
 
+    /// <summary>The cache that the postprovision hook would deploy after this deployment.</summary>
+    public Deployment Redis() => OfModule(
+        "redis", ("environmentName", "test"), ("name", Output("AZURE_REDIS_NAME")), ("sku", Output("AZURE_REDIS_SKU")),
+        ("identityName", Output("AZURE_IDENTITY_NAME")), ("networkName", Output("AZURE_VIRTUAL_NETWORK")),
+        ("endpointName", Output("AZURE_REDIS_ENDPOINT_NAME")));
+
     /// <summary>The Event Grid subscriptions that the postdeploy hook would deploy after this deployment.</summary>
     public IReadOnlyList<Resource> Subscriptions(bool hasDeadLetters = true) => OfModule(
         "blob-subscriptions", ("functionAppName", Output("AZURE_FUNCTION_APP_NAME")), ("systemTopicName", Output("AZURE_EVENT_GRID_TOPIC")),

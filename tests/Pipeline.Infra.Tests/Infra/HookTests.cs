@@ -147,6 +147,26 @@ public sealed class HookTests : IDisposable
     }
 
     [SkippableTheory]
+    [InlineData("postprovision.sh", "alerts", "Redis is deployed")]
+    [InlineData("postprovision.ps1", "alerts", "Redis is deployed")]
+    [InlineData("postprovision.sh", "redis", "If the cache redis-test has failed, delete it")]
+    [InlineData("postprovision.ps1", "redis", "If the cache redis-test has failed, delete it")]
+    public void PostProvision_Redis_IsTriedOnceAndNeverStopsTheDeployment(string script, string failing, string message)
+    {
+        var (exit, output, calls) = Run(script, failures: 99, [
+            .. s_environment, ("PIPELINE_TEST_FAILING", $"name {failing}"), ("AZURE_ENV_NAME", "test"), ("AZURE_REDIS_NAME", "redis-test"),
+            ("AZURE_REDIS_SKU", "Balanced_B0"), ("AZURE_IDENTITY_NAME", "id"), ("AZURE_REDIS_ENDPOINT_NAME", "pep")]);
+
+        Assert.True(exit == 0, output);
+        var call = Assert.Single(calls, call => call.Contains("--name redis", StringComparison.Ordinal));
+        Assert.Contains("--subscription subscription-of-azd --resource-group rg-test", call, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "redis.bicep --parameters environmentName=test name=redis-test sku=Balanced_B0 identityName=id networkName= endpointName=pep",
+            call, StringComparison.Ordinal);
+        Assert.Contains(message, output, StringComparison.Ordinal);
+    }
+
+    [SkippableTheory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_WithoutItsVariables_NamesTheFirstThatIsMissing(string script)
     {
@@ -292,6 +312,7 @@ public sealed class HookTests : IDisposable
     [SkippableTheory]
     [InlineData("postdeploy", "blob-subscriptions.bicep")]
     [InlineData("postprovision", "alerts.bicep")]
+    [InlineData("postprovision", "redis.bicep")]
     public void Hooks_WhatTheyPass_IsWhatTheTemplateWantsAndTheDeploymentTells(string hook, string module)
     {
         var (exit, json, complaints) = Bicep.Run(Path.Combine(Repository.Root, "infra", "modules"), "build", module, "--stdout");

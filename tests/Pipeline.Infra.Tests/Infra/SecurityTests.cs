@@ -115,6 +115,24 @@ public partial class SecurityTests
         AssertSubnet(deployment);
     }
 
+    [SkippableFact]
+    public void Redis_InAVirtualNetwork_IsReachedThereAlone_ByTheAppsIdentity()
+    {
+        var deployment = Deployment.OfScenario("private-scheduler");
+        var redis = deployment.Redis();
+        var cache = redis.One("Microsoft.Cache/redisEnterprise");
+
+        Assert.Equal("Disabled", cache.Text("publicNetworkAccess"));
+        AssertEndpoint(redis, cache, "redisEnterprise", "privatelink.redis.azure.net");
+        Assert.Equal(
+            deployment.One("Microsoft.Network/virtualNetworks").Id,
+            redis.One("Microsoft.Network/privateDnsZones/virtualNetworkLinks").Text("virtualNetwork.id"));
+        Assert.Equal("Disabled", redis.One("Microsoft.Cache/redisEnterprise/databases").Text("accessKeysAuthentication"));
+        Assert.Contains(
+            deployment.One("Microsoft.ManagedIdentity/userAssignedIdentities").Name,
+            redis.One("Microsoft.Cache/redisEnterprise/databases/accessPolicyAssignments").Text("user.objectId"), StringComparison.Ordinal);
+    }
+
     [SkippableTheory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Resources_NoneOtherThanKnown_CouldBePublic(string scenario)

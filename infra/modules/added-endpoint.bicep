@@ -1,4 +1,4 @@
-metadata description = 'Private endpoint of the function app.'
+metadata description = 'Private endpoint and DNS zone of a service that is created after the network.'
 
 import { Tags } from 'types.bicep'
 
@@ -6,9 +6,10 @@ param name string
 param networkName string
 param location string
 param tags Tags
-param appId string
-
-var zoneName = 'privatelink.azurewebsites.net'
+param serviceName string
+param serviceId string
+param groupId string
+param zoneName string
 
 resource network 'Microsoft.Network/virtualNetworks@2024-10-01' existing = {
   name: networkName
@@ -37,16 +38,16 @@ resource zone 'Microsoft.Network/privateDnsZones@2024-06-01' = {
 }
 
 module endpoint 'private-endpoint.bicep' = {
-  name: 'endpoint-app'
+  name: 'endpoint-${serviceName}'
   params: {
     name: name
     location: location
     tags: tags
     subnetId: network::endpointSubnet.id
     service: {
-      name: 'app'
-      serviceId: appId
-      groupId: 'sites'
+      name: serviceName
+      serviceId: serviceId
+      groupId: groupId
       zones: [zone.name]
     }
   }
