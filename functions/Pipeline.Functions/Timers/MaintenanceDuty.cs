@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Commands;
 using Pipeline.Governance;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Uploads;
 
@@ -11,9 +12,11 @@ namespace Pipeline.Timers;
 /// <summary>Work that <see cref="Maintenance"/> runs once a day. It may run twice, also at the same time.</summary>
 /// <param name="Name">Its name in logs and in the store.</param>
 /// <param name="Function">The function whose setting <c>AzureWebJobs.NAME.Disabled</c> turns it off.</param>
-/// <param name="RunAsync">The work.</param>
+/// <param name="Work">
+/// The work. If it visits every table, it walks them with the cursor. The other duties delete what they visit, so they need no position.
+/// </param>
 internal sealed record MaintenanceDuty(
-    string Name, string Function, Func<IServiceProvider, DurableTaskClient, CancellationToken, Task> RunAsync)
+    string Name, string Function, Func<IServiceProvider, DurableTaskClient, NameCursor, CancellationToken, Task> Work)
 {
     private const string OfTables = "CompactDatasets";
     private const string OfJobs = nameof(HistoryPurge);
@@ -24,11 +27,11 @@ internal sealed record MaintenanceDuty(
     [
         Of<CompactionFunctions>("transactions", OfTables, (tables, _, ct) => tables.ExpireTransactionsAsync(ct)),
         Of<CompactionFunctions>("temporary-tables", OfTables, (tables, _, ct) => tables.ExpireTemporaryTablesAsync(ct)),
-        Of<CompactionFunctions>("dropped-tables", OfTables, (tables, _, ct) => tables.ExpireDroppedTablesAsync(ct)),
-        Of<CompactionFunctions>("vacant-logs", OfTables, (tables, _, ct) => tables.ExpireVacantLogsAsync(ct)),
+        OverTables("dropped-tables", (tables, _, cursor, ct) => tables.ExpireDroppedTablesAsync(cursor, ct)),
+        OverTables("vacant-logs", (tables, _, cursor, ct) => tables.ExpireVacantLogsAsync(cursor, ct)),
         Of<CompactionFunctions>("empty-folders", OfTables, (tables, _, ct) => tables.RemoveEmptyFoldersAsync(ct)),
-        Of<CompactionFunctions>("row-retention", OfTables, (tables, _, ct) => tables.ExpireRowsAsync(ct)),
-        Of<CompactionFunctions>("compaction", OfTables, (tables, client, ct) => tables.CompactAllAsync(client, ct)),
+        OverTables("row-retention", (tables, _, cursor, ct) => tables.ExpireRowsAsync(cursor, ct)),
+        OverTables("compaction", (tables, client, cursor, ct) => tables.CompactAllAsync(client, cursor, ct)),
         Of<QueryHistory>("query-history", OfJobs, (queries, _, ct) => queries.SweepAsync(ct)),
         Of<SnapshotRetention>("command-snapshots", OfJobs, (snapshots, client, ct) => snapshots.SweepAsync(client, ct)),
         Of<HistoryPurge>("job-files", OfJobs, (jobs, client, ct) => jobs.ExpireFilesAsync(client, ct)),
@@ -36,6 +39,15 @@ internal sealed record MaintenanceDuty(
         Of<Quarantine>("dead-letters", OfStreams, (quarantine, _, ct) => quarantine.SweepAsync(ct)),
     ];
 
+    /// <summary>Does the work; without a cursor, all of it.</summary>
+    public Task RunAsync(IServiceProvider services, DurableTaskClient client, CancellationToken ct, NameCursor? cursor = null) =>
+        Work(services, client, cursor ?? new NameCursor(), ct);
+
+    private static MaintenanceDuty OverTables(
+        string name, Func<CompactionFunctions, DurableTaskClient, NameCursor, CancellationToken, Task> run) =>
+        new(name, OfTables, (services, client, cursor, ct) =>
+            run(ActivatorUtilities.GetServiceOrCreateInstance<CompactionFunctions>(services), client, cursor, ct));
+
     private static MaintenanceDuty Of<T>(string name, string function, Func<T, DurableTaskClient, CancellationToken, Task> run) =>
-        new(name, function, (services, client, ct) => run(ActivatorUtilities.GetServiceOrCreateInstance<T>(services), client, ct));
+        new(name, function, (services, client, _, ct) => run(ActivatorUtilities.GetServiceOrCreateInstance<T>(services), client, ct));
 }

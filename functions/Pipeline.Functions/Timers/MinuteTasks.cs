@@ -12,7 +12,7 @@ namespace Pipeline.Timers;
 
 /// <summary>
 /// Runs the functions that are due every minute side by side, each unless it is disabled. One that fails or takes longer than a minute
-/// does not hold up the others.
+/// does not hold up the others. Only on Azure, which may stop an instance without an invocation, the timer waits longer for maintenance.
 /// </summary>
 internal sealed partial class MinuteTasks(
     IServiceProvider services, IConfiguration configuration, TimeProvider time, ILogger<MinuteTasks> logger)
@@ -20,19 +20,32 @@ internal sealed partial class MinuteTasks(
     // A timer that is still running misses its next firing.
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(55);
 
+    // Maintenance pauses by itself, so only a single slow step comes near this.
+    private static readonly TimeSpan s_maxMaintenanceWait = TimeSpan.FromMinutes(10);
+
     private readonly Dictionary<string, Task> _running = [];
 
     public async Task RunAsync(TimerInfo timer, DurableTaskClient client, CancellationToken ct)
     {
+        var waitsForMaintenance = FlexPlan.IsInUse(configuration) && !IsRunning(nameof(Maintenance));
+        var maintenance = Start(nameof(Maintenance), () => services.GetRequiredService<Maintenance>().RunAsync(client, ct), ct);
         var all = Task.WhenAll(
             Start<ScheduleFunctions>("StartScheduledJobs", schedules => schedules.StartAsync(timer, client, ct), ct),
             Start<ViewSubscriptions>("RefreshSubscribedViews", views => views.RunAsync(timer, client, ct), ct),
             Start<ArrivalSweep>(ArrivalSweep.Name, sweep => sweep.RunAsync(client, ct), ct),
             Start<HealthWatch>(nameof(HealthWatch), health => health.RunAsync(client, ct), ct),
             Start(AuditLog.SealTask, () => services.GetRequiredService<AuditLog>().SealAsync(ct), ct),
-            Start(nameof(Maintenance), () => services.GetRequiredService<Maintenance>().RunAsync(client, ct), ct),
+            maintenance,
             Start<MetricsFunctions>("SampleMetrics", metrics => metrics.SampleAsync(timer, client, ct), ct));
-        await all.WaitAsync(s_maxWait, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(
+            all.WaitAsync(s_maxWait, time, CancellationToken.None),
+            waitsForMaintenance ? maintenance.WaitAsync(s_maxMaintenanceWait, time, CancellationToken.None) : Task.CompletedTask)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private bool IsRunning(string function)
+    {
+        lock (_running) return _running.GetValueOrDefault(function) is { IsCompleted: false };
     }
 
     private Task Start<TFunctions>(string function, Func<TFunctions, Task> run, CancellationToken ct) =>

@@ -128,19 +128,20 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     }
 
     /// <summary>Deletes what is past the retention, as far as its policy lets this app do that.</summary>
-    public async Task ExpireAsync(CancellationToken ct) => await Concurrent.ForEachAsync(await ListAsync(null, ct), async dataset =>
-    {
-        try
+    public async Task ExpireAsync(CancellationToken ct, NameCursor? cursor = null) =>
+        await (cursor ?? new()).ForEachAsync(await ListAsync(null, ct), async dataset =>
         {
-            var entry = await ReadEntryAsync(dataset, ct);
-            if (entry is null ? await _store.HasObjectsAsync(Container, $"{dataset}/", ct) : IsExpired(entry))
-                await DeleteAsync(dataset, ct);
-        }
-        catch (DataPolicyException)
-        {
-            // An app in one of its regions does it.
-        }
-    }, ct);
+            try
+            {
+                var entry = await ReadEntryAsync(dataset, ct);
+                if (entry is null ? await _store.HasObjectsAsync(Container, $"{dataset}/", ct) : IsExpired(entry))
+                    await DeleteAsync(dataset, ct);
+            }
+            catch (DataPolicyException)
+            {
+                // An app in one of its regions does it.
+            }
+        }, ct);
 
     private static string NameOf(string name, string version) =>
         $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}/{version}")), 0, 6)}.{name}";

@@ -164,8 +164,8 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     }
 
     /// <summary>Removes the vacant logs that have expired, and completes the deletions whose writers have died.</summary>
-    public async Task ExpireAsync(RelationCatalog relations, CancellationToken ct) =>
-        await Concurrent.ForEachAsync(await relations.ListNamesAsync("", ct), async name =>
+    public async Task ExpireAsync(RelationCatalog relations, CancellationToken ct, NameCursor? cursor = null) =>
+        await (cursor ?? new()).ForEachAsync(await relations.ListNamesAsync("", ct), async name =>
         {
             try
             {

@@ -69,39 +69,37 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
 
     internal Task ExpireTemporaryTablesAsync(CancellationToken ct) => TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), ct);
 
-    internal Task ExpireDroppedTablesAsync(CancellationToken ct) => new RecycleBin(datasets, listing, time).ExpireAsync(ct);
+    internal Task ExpireDroppedTablesAsync(NameCursor cursor, CancellationToken ct) =>
+        new RecycleBin(datasets, listing, time).ExpireAsync(ct, cursor);
 
-    internal Task ExpireVacantLogsAsync(CancellationToken ct) =>
-        new TableDeletion(datasets.Store, listing, time).ExpireAsync(datasets.Relations, ct);
+    internal Task ExpireVacantLogsAsync(NameCursor cursor, CancellationToken ct) =>
+        new TableDeletion(datasets.Store, listing, time).ExpireAsync(datasets.Relations, ct, cursor);
 
-    internal Task ExpireRowsAsync(CancellationToken ct) =>
-        ForEachDatasetAsync("remove expired rows from", dataset => retention.SweepAsync(dataset.Name, ct), ct);
+    internal Task ExpireRowsAsync(NameCursor cursor, CancellationToken ct) =>
+        ForEachDatasetAsync("remove expired rows from", cursor, dataset => retention.SweepAsync(dataset.Name, ct), ct);
 
-    internal Task CompactAllAsync(DurableTaskClient client, CancellationToken ct) => ForEachDatasetAsync("compact", async dataset =>
-    {
-        // A plain folder stays one until somebody changes it.
-        if (dataset.Fault is null && await listing.Log.FindAsync(dataset.Name, ct) is not null) await StartAsync(client, dataset.Name, ct);
-    }, ct);
+    internal Task CompactAllAsync(DurableTaskClient client, NameCursor cursor, CancellationToken ct) =>
+        ForEachDatasetAsync("compact", cursor, async dataset =>
+        {
+            // A plain folder stays one until somebody changes it.
+            if (dataset.Fault is null && await listing.Log.FindAsync(dataset.Name, ct) is not null)
+                await StartAsync(client, dataset.Name, ct);
+        }, ct);
 
-    // One dataset's error does not hold up the others. A transient one fails the run afterwards, so that it is repeated soon.
-    private async Task ForEachDatasetAsync(string action, Func<DatasetView, Task> run, CancellationToken ct)
-    {
-        StorageException? transient = null;
-        foreach (var dataset in await datasets.ListAsync(ct))
+    // A transient error fails the run afterwards, so that it is repeated soon. Only the datasets that the cursor reaches are opened.
+    private async Task ForEachDatasetAsync(string action, NameCursor cursor, Func<DatasetView, Task> run, CancellationToken ct) =>
+        await cursor.ForEachAsync(await datasets.Relations.ListNamesAsync("", ct), async name =>
         {
             try
             {
-                await run(dataset);
+                if (await datasets.Summaries.FindAsync(name, ct) is [{ Dataset: { } dataset }]) await run(dataset);
             }
             catch (StorageException e)
             {
-                logger.LogError("Could not {Action} dataset '{Dataset}': {Reason}", action, dataset.Name, e.Message);
-                if (e.MayHeal) transient = e;
+                logger.LogError("Could not {Action} dataset '{Dataset}': {Reason}", action, name, e.Message);
+                if (e.MayHeal) throw;
             }
-        }
-
-        if (transient is not null) throw transient;
-    }
+        }, ct);
 
     // Running totals leave replaced files, however few their table has.
     private async Task<bool> IsVacuumDueAsync(DurableTaskClient client, string dataset, CancellationToken ct)

@@ -118,7 +118,7 @@ public sealed class MaintenanceTests
     private Maintenance Instance(IObjectStore store) =>
         new(Mock.Of<IServiceProvider>(), store, _settings, _time, NullLogger<Maintenance>.Instance) { Duties = [Duty("a"), Duty("b")] };
 
-    private MaintenanceDuty Duty(string name) => new(name, name, (_, _, _) =>
+    private MaintenanceDuty Duty(string name) => new(name, name, (_, _, _, _) =>
     {
         if (name == _failing) throw new StorageException("Away.");
         _runs.Add(name);
