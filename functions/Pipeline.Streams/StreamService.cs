@@ -54,7 +54,8 @@ public sealed class StreamService
         var found = await _definitions.FindAsync(name, cancellationToken);
         var active = found is null ? null : await CurrentAsync(found.Value.Definition, cancellationToken);
         var continued = found?.Definition is { } stored && StreamChanges.KeepsLayout(stored, active, document) ? stored : null;
-        await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken, continued);
+        await using var made =
+            await _compiler.CompileAsync(name, document, null, cancellationToken, continued, replaced: found?.Definition);
         await AuditScope.FlushAsync();
         // A statement is tried out first, and rejected then. A spec may be applied before its table exists.
         var warnings = await SinkTargets.CheckAsync(made, areRequired: isTrial && DefinedBy.Of(document) is not null, cancellationToken);
@@ -83,6 +84,7 @@ public sealed class StreamService
             definition = Updated(old, change, document) with { UpdatedAt = now };
             definition = definition with { FormerSubjects = StreamUses.FormerSubjects(old, definition with { Model = compiled.Model }) };
         }
+        definition = definition with { HasCurrentSemantics = !compiled.Spec.Rules.HasEarlierSemantics };
         definition = await _staleRows.UpdateAsync(active, definition with { Model = compiled.Model }, compiled, cancellationToken);
         if (found is null || change.From is not null)
             definition = await _generations.LayOutAsync(definition, compiled, cancellationToken);

@@ -18,6 +18,9 @@ internal sealed record StreamRules
     /// <summary>The process function that takes the query's rows; null for none.</summary>
     public ProcessCall? Process { get; init; }
 
+    /// <summary>The live view that the source is; null for a hub. A view takes neither a time to live nor a primary key.</summary>
+    public string? View { get; init; }
+
     /// <summary>Whether the source is a live view with a watermark. Queries read it through subqueries that restore its types.</summary>
     public bool HasViewWatermark { get; init; }
 
@@ -32,6 +35,11 @@ internal sealed record StreamRules
 
     /// <summary>The rules by which the stream's state was laid out and partitioned. They hold as long as that state lives.</summary>
     public StateLayout Layout { get; init; } = StateLayout.Current;
+
+    /// <summary>
+    /// Whether an earlier version stored the query. Each OVER beside a window then sees one window, and a timeout need not wait.
+    /// </summary>
+    public bool HasEarlierSemantics { get; init; }
 
     /// <summary>Whether a change carries the previous row, and there is no key by which to find that.</summary>
     public bool Retracts => Changelog != ChangelogKind.None && PrimaryKey.Count == 0;

@@ -15,6 +15,9 @@ internal sealed class BoundStream(
 
     public required JsonObject Written { get; init; }
 
+    /// <inheritdoc cref="StreamPlan.HasCallsAcrossWindows"/>
+    public bool HasCallsAcrossWindows { get; init; }
+
     public required IReadOnlyList<ColumnSchema> Result { get; init; }
 
     /// <summary>The query as one operator over its tables.</summary>

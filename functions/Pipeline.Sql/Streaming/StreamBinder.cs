@@ -12,12 +12,14 @@ internal sealed class StreamBinder(
 
     private readonly ExpressionCompiler _compiler = new(binder, ct);
     private readonly StreamChecks _checks = new(sql, sources);
-    private readonly StoredWindows _plainWindows = new(binder, sql);
+    private readonly StoredWindows _plainWindows = new(binder, sql) { PartitionsAllCalls = sources[0].Rules.HasEarlierSemantics };
     private readonly List<TimeWindow> _windows = [];
 
     public async Task<BoundStream> BindAsync()
     {
         var written = await ParseAsync();
+        var hasCallsAcrossWindows = WindowedSelect.WithCallsAcrossWindows(written).Count > 0;
+        if (!sources[0].Rules.HasEarlierSemantics) CrossWindowRewriter.Rewrite(_compiler, written, sql);
         var tables = DeclareTables(written);
         foreach (var join in written.Everything().Where(IsTemporalJoin).ToList()) WrapFurtherConditions(join);
         var typed = written.Copy();
@@ -43,6 +45,7 @@ internal sealed class StreamBinder(
             {
                 Sql = sql,
                 Written = written,
+                HasCallsAcrossWindows = hasCallsAcrossWindows,
                 Result = result,
                 Opaque = opaque,
             };

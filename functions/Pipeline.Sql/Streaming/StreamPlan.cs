@@ -9,6 +9,12 @@ internal abstract record StreamPlan(IReadOnlyList<ColumnSchema> Result)
     /// <summary>For people: what grows without bound, and the remedy.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    /// <summary>For people: what is wrong with a query that an earlier version stored, and the remedy; null if nothing.</summary>
+    public string? Defect { get; init; }
+
+    /// <summary>Whether a SELECT that groups by a window has an OVER across those windows.</summary>
+    public bool HasCallsAcrossWindows { get; init; }
+
     /// <summary>Of a result that changes: the columns that identify a row; null if only the whole row does.</summary>
     public IReadOnlyList<int>? ResultKey { get; init; }
 

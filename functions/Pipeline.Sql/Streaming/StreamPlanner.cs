@@ -6,6 +6,9 @@ namespace Pipeline.Sql;
 /// </summary>
 internal static class StreamPlanner
 {
+    private const string SeesOneWindow = "An earlier version created this stream, so its OVER sees one window at a time: lag is null, and "
+        + "a running sum does not add up. Drop the stream or its view, and create it again.";
+
     /// <exception cref="SqlException">The query is wrong, not allowed, or cannot run over a stream.</exception>
     public static async Task<StreamPlan> PlanAsync(
         string sql, IReadOnlyList<EventTable> sources, IReadOnlyList<TableSchema> references, CancellationToken cancellationToken)
@@ -16,6 +19,8 @@ internal static class StreamPlanner
         {
             var query = await new StreamBinder(binder, sql, sources, references, cancellationToken).BindAsync();
             var plan = query.Rules.Process is { } call ? await ProcessRule.PlanAsync(query, call) : await ChooseAsync(query);
+            plan = plan with { HasCallsAcrossWindows = query.HasCallsAcrossWindows };
+            if (query is { HasCallsAcrossWindows: true, Rules.HasEarlierSemantics: true }) plan = plan with { Defect = SeesOneWindow };
             return plan with { Lineage = new ResultLineage(query, plan.Result), TimeAttributes = TimeAttribute.AllOf(query, plan) };
         }
         catch (CannotSplitException e)

@@ -23,10 +23,10 @@ internal static class PerWindowRows
         return null;
     }
 
-    /// <summary>Adds the window to the partitions of every window function of a SELECT, in place.</summary>
-    public static void Partition(JsonObject select, JsonObject start, JsonObject end)
+    /// <summary>Adds the window to the partitions of the window functions of a SELECT, except some, in place.</summary>
+    public static void Partition(JsonObject select, JsonObject start, JsonObject end, IEnumerable<JsonObject> except)
     {
-        var functions = RowWise.OwnExpressions(select).Where(n => n.IsExpression("WINDOW")).ToList();
+        var functions = RowWise.OwnExpressions(select).Where(n => n.IsExpression("WINDOW")).Except(except).ToList();
         foreach (var function in functions)
         {
             var partitions = function["partitions"] as JsonArray ?? [];

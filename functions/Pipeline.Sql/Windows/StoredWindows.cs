@@ -12,6 +12,9 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
 
     private readonly WindowReader _reader = new(binder, sql, stream: null, "time");
 
+    /// <summary>Whether every OVER applies to each window, as in a stream with <see cref="StreamRules.HasEarlierSemantics"/>.</summary>
+    public bool PartitionsAllCalls { get; init; }
+
     /// <summary>True for an unqualified <c>window_start</c> or <c>window_end</c>.</summary>
     public static bool IsWindowName(JsonObject node) =>
         node.Texts("column_names") is [var name] && (Same(name, "window_start") || Same(name, "window_end"));
@@ -26,9 +29,11 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         // From the inside out: windows may group what other windows give.
         foreach (var select in query.Everything().Where(n => n.Type() == "SELECT_NODE").Reverse().ToList())
         {
+            // The reader leaves only the first of several windows in GROUP BY.
+            var across = PartitionsAllCalls ? [] : new WindowedSelect(select).CallsAcrossWindows();
             if (await _reader.FindAsync(select, cancellationToken) is { } window)
             {
-                await ReplaceAsync(select, window.Call, window.Node, window.Index, cancellationToken);
+                await ReplaceAsync(select, window.Call, window.Node, window.Index, across, cancellationToken);
             }
         }
 
@@ -53,7 +58,8 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         }
     }
 
-    private async Task ReplaceAsync(JsonObject select, WindowCall call, JsonObject node, int index, CancellationToken cancellationToken)
+    private async Task ReplaceAsync(
+        JsonObject select, WindowCall call, JsonObject node, int index, List<JsonObject> across, CancellationToken cancellationToken)
     {
         var parts = new Dictionary<string, JsonObject> { [StoredWindow.Time] = node.Objects("children").First() };
         parts[StoredWindow.Time] = (await ExpressionsAsync([$"CAST({StoredWindow.Time} AS TIMESTAMP)"], node, parts, cancellationToken))[0];
@@ -78,7 +84,7 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         select["where_clause"] = select.Object("where_clause") is { } where ? TreeBuilder.All([where, expressions[2]]) : expressions[2];
         Group(select, node, index, start, window.HasOwnEnd ? end : null);
         await NameWindowAsync(select, start, end, cancellationToken);
-        PerWindowRows.Partition(select, start, end);
+        PerWindowRows.Partition(select, start, end, except: across);
         if (window.Windows is not null && call.Function != "hop")
         {
             OrderByTime(select, parts[StoredWindow.Time]);

@@ -45,6 +45,10 @@ public sealed record StreamDefinition(
     /// <summary>The layout of a replay that must keep the kind of plan.</summary>
     internal StateLayout ReplayLayout => StateLayout < StateLayout.Release12 ? StateLayout.Release12 : StateLayout;
 
+    /// <summary>False while the stream has a query that an earlier version stored: <see cref="StreamRules.HasEarlierSemantics"/>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool HasCurrentSemantics { get; init; }
+
     /// <summary>How often the spec was applied again.</summary>
     [JsonInclude]
     internal int SpecVersion { get; init; }

@@ -45,6 +45,12 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     public async Task<StreamChange> DecideAsync(
         StreamDefinition old, ActiveStream? active, JsonElement document, CompiledStream changed, DateTimeOffset now, CancellationToken cancellationToken)
     {
+        if (active?.Query.IsTotal == false && changed.Query is { IsTotal: true, Plan.HasCallsAcrossWindows: true })
+        {
+            throw new SpecException("/query", "An OVER across windows needs the earlier windows, whose rows this stream cannot replace. "
+                + "Drop it, and create it again.");
+        }
+
         if (ViewRules.Decide(old, active, document, changed) is { } ofViews) return ofViews;
         var change = await ChooseAsync(old, active, document, changed, now, cancellationToken);
         var tables = changed.Spec.Sources.Index().Where(source => source.Item.Rules.HasDeletes).Select(source => source.Index).ToList();

@@ -54,16 +54,22 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="generation">The generation whose layout it must have; null for a new one.</param>
     /// <param name="checksOutputs">Whether to check the datasets of its sinks, which a stored stream has passed already.</param>
+    /// <param name="replaced">The definition that the spec updates; null for none.</param>
     /// <exception cref="SpecException">It is not valid; all faults at once.</exception>
     public async Task<CompiledStream> CompileAsync(
         string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, StreamDefinition? generation = null,
-        bool checksOutputs = true)
+        bool checksOutputs = true, StreamDefinition? replaced = null)
     {
         var faults = new List<SpecFault>();
         var (spec, sinkReaders) = ReadFields(SpecReader.Open(document, faults), name);
         setup.Check(spec, faults);
 
-        var rules = spec.Rules with { Layout = generation?.StateLayout ?? StateLayout.Current };
+        var rules = spec.Rules with
+        {
+            Layout = generation?.StateLayout ?? StateLayout.Current,
+            HasEarlierSemantics = (generation ?? replaced) is { HasCurrentSemantics: false } stored
+                && document.ValueKind == JsonValueKind.Object && StreamChanges.Same("query", stored.Spec, document),
+        };
         spec = ChangingSources.Declare(spec with { Rules = rules }, faults);
         var query = await QueryAsync(spec, faults, cancellationToken);
         if (query is not null && ChangingSources.Imply(spec, query) is { } following)
@@ -209,7 +215,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         }
         catch (SqlException e)
         {
-            faults.Add(new SpecFault("/query", e.Message));
+            faults.Add(new SpecFault("/query", e.Message) { Code = e.Code == ErrorCodes.NotSupported ? e.Code : null });
         }
         catch (ArgumentException e)
         {

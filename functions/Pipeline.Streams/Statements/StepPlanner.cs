@@ -33,15 +33,17 @@ internal sealed class StepPlanner(ViewInputPlanner views, PartStore store)
     public async Task<List<NamedStreamPart>> PlanAsync(
         string name, IReadOnlyDictionary<string, ViewDefinition> parts, StreamPart? replaced, CancellationToken ct)
     {
+        var query = await CrossWindowRewriter.RewriteAsync(parts[name].Query, ct);
         if (replaced?.FinalStep is { } before)
         {
-            return await TryCutAsync(name, parts.ToDictionary(), ct) is { } again && again.Count == before.Steps.Count + 1 ? again
+            return await TryCutAsync(name, query, parts.ToDictionary(), ct) is { } again && again.Count == before.Steps.Count + 1
+                ? again
                 : throw new SpecException("", "The new query does not have the steps of the old one. Drop it, and create it again.");
         }
 
-        var mayCut = replaced is null && SubqueriesOf(parts[name].Query) is { All.Count: > 0 }
+        var mayCut = replaced is null && SubqueriesOf(query) is { All.Count: > 0 }
             && await FindBoundedAsync(name, parts.ToDictionary(), ct) is null;
-        return (mayCut ? await TryCutAsync(name, parts.ToDictionary(), ct) : null) ?? [new NamedStreamPart(name, parts[name])];
+        return (mayCut ? await TryCutAsync(name, query, parts.ToDictionary(), ct) : null) ?? [new NamedStreamPart(name, parts[name])];
     }
 
     private static ViewDefinition Reading(ViewDefinition whole, string query) => whole with
@@ -64,13 +66,14 @@ internal sealed class StepPlanner(ViewInputPlanner views, PartStore store)
         }
     }
 
-    private async Task<List<NamedStreamPart>?> TryCutAsync(string name, Dictionary<string, ViewDefinition> parts, CancellationToken ct)
+    private async Task<List<NamedStreamPart>?> TryCutAsync(
+        string name, string query, Dictionary<string, ViewDefinition> parts, CancellationToken ct)
     {
         var (whole, steps) = (parts[name], new List<NamedStreamPart>());
         // These options are about the one state of the whole query.
         if (whole.Stream!.ReadOptions() is var options && (options["state"] is not null || options["late"]?["dataset"] is not null))
             return null;
-        for (var query = whole.Query; await FindStepAsync(name, whole, query, steps.Count + 1, parts, ct) is var (step, rest); query = rest)
+        for (; await FindStepAsync(name, whole, query, steps.Count + 1, parts, ct) is var (step, rest); query = rest)
         {
             steps.Add(step);
             whole = whole with

@@ -93,6 +93,7 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
 
     private static string? DefectOf(ActiveStream stream, IReadOnlyList<ActiveStream> all)
     {
+        if (stream.Query.Plan.Defect is { } defect) return defect;
         var inlined = (stream.Spec.DefinedBy?.Sources ?? []).Where(name => !stream.Definition.Hubs.Contains(ViewHub.NameOf(name)));
         if (all.Any(lower => inlined.Contains(lower.Spec.DefinedBy?.Name) && InliningCheck.LosesWatermark(stream.Query, lower.Query)))
         {

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Sql;
 using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Streams.Runtime;
@@ -35,6 +37,24 @@ public sealed class StreamCluster : IAsyncLifetime
         // The request may have died with the host, while its job goes on.
         foreach (var job in await Cluster.Hub.Client.GetAllInstancesAsync().ToListAsync())
             await Cluster.Hub.Client.WaitForInstanceCompletionAsync(job.InstanceId);
+    }
+
+    /// <summary>Stores a live view and its stream as version 1.5 did, without planning its query anew.</summary>
+    internal async Task StoreEarlierViewAsync(string name, string query, StreamPart part)
+    {
+        var (host, now) = (Cluster.AnyHost(), Cluster.Clock.GetUtcNow());
+        var view = new ViewDefinition(query, StreamQueryText.Tables(query).ToDictionary(table => table)) { Stream = part };
+        await host.Get<PartStore>().WriteAsync(name, view, default);
+        var lowering = new SpecLowering(await host.Get<PartStore>().ListAsync(default));
+        var spec = JsonSerializer.SerializeToElement(await lowering.LowerAsync(name, null, isDefined: true, default));
+        var stream = new StreamDefinition(name, 1, StreamStatus.Running, now, now, new StreamStart { Earliest = true }, false, 0, spec)
+        {
+            StateLayout = StateLayout.Current,
+        };
+        await using var compiled = await host.Get<StreamCompiler>().CompileAsync(name, spec, null, default, stream);
+        var generations = host.Get<StreamGenerations>();
+        await generations.WriteAsync(await generations.LayOutAsync(stream, compiled, default), null, default);
+        Cluster.ExpireCaches();
     }
 
     internal async Task<StreamStateView> StateAsync(string stream) =>

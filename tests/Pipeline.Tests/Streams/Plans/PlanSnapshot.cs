@@ -25,7 +25,8 @@ internal static class PlanSnapshot
             "1.2" => StateLayout.Release12,
             _ => StateLayout.Current,
         };
-        var sources = setup[0].Split('+').Zip(["events", "others", "thirds"], (kind, name) => Source(kind, name, layout));
+        var sources = setup[0].Split('+').Zip(["events", "others", "thirds"], (kind, name) => Source(kind, name, layout))
+            .Select(source => source with { Rules = source.Rules with { HasEarlierSemantics = setup[1] != "now" } });
         return StreamQuery.CompileAsync(parts[1], [.. sources], [s_names], default);
     }
 
