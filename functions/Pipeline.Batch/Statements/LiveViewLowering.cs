@@ -38,7 +38,8 @@ internal sealed class LiveViewLowering(DatasetCatalog datasets, Lazy<IStreamStat
         {
             if (reason is null) return await PlanOverViewsAsync(job, view, ct);
         }
-        catch (SpecException e)
+        // A refreshed view would not wait for a timeout either.
+        catch (SpecException e) when (e.Faults[0].Code != ErrorCodes.NotSupported)
         {
             reason = e.Faults[0].Detail;
         }

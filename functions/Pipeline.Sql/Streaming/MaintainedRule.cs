@@ -55,6 +55,10 @@ internal sealed class MaintainedRule(BoundStream query)
             [.. input.Columns], [.. join.Inputs.Where(other => !ReferenceEquals(other, input)).SelectMany(other => other.Columns)]).Any();
     }
 
+    /// <summary>The warning for a stream that stores the rows of a live view.</summary>
+    public static string GrowsWithView(string view) =>
+        $"The state grows with the view '{view}', whose rows are all stored. To bound it, give that view a retention.";
+
     public MaintainedPlan OverTotals(Aggregation first)
     {
         var inner = new PaneRule(query, first).Plan(first.Select);
@@ -81,7 +85,8 @@ internal sealed class MaintainedRule(BoundStream query)
         // An expiry changes rows without an event of their key.
         var input =
             new CurrentRows(0, totals.FinalSql, areSelected && totals.Ttl is null ? [.. columns.OfType<string>().Zip(totals.Keys)] : []);
-        var windows = $"The state grows without bound: the query looks across windows, so none of them closes. {SetTtl}.";
+        var windows = "The state grows without bound: the query looks across windows, so none of them closes. "
+            + (query.Rules.View is { } view ? $"To bound it, give the view '{view}' a retention." : $"{SetTtl}.");
         var growsWithTime = totals.Ttl is null && StoredWindows.In(query.Written.Without("group_expressions"));
         inner = inner with { State = totals.PartitionedBy(partitioning), Warnings = growsWithTime ? [windows] : inner.Warnings };
         return Maintain(inner, new DeltaRules(shape, [input]), query.CanSplit ? StreamShape.Optimize(root) : root);
@@ -105,6 +110,8 @@ internal sealed class MaintainedRule(BoundStream query)
         {
             if (NeededSql(plan, state, source) is { } needed)
                 state.Needed[source] = needed;
+            else if (events.Rules.View is { } view)
+                warnings.Add(GrowsWithView(view));
             else if (query.Rules.Ttl is null)
                 warnings.Add($"The state grows without bound: every event of '{events.OtherName}' is stored. {SetTtl}; or filter the "
                     + $"events with {events.TimeColumn} > now() - INTERVAL '1 day'; or give the source a 'primaryKey'.");

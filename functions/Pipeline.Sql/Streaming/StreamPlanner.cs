@@ -44,8 +44,15 @@ internal static class StreamPlanner
         ChangingRows when query.CanSplit && WindowJoin.Match(query) is { } join => join.Plan(),
         var rows when await TotalsOfAsync(query, rows) is { } totals => new MaintainedRule(query.WithPlainWindows).OverTotals(totals.First),
         ChangingRows rows when !MaintainedRule.MayStoreSources(query) => throw rows.Reason,
-        _ => new MaintainedRule(query.WithPlainWindows).OverSources(),
+        _ => await OverSourcesAsync(query.WithPlainWindows),
     };
+
+    private static async Task<StreamPlan> OverSourcesAsync(BoundStream query)
+    {
+        var plan = new MaintainedRule(query).OverSources();
+        if (await TimeoutJoins.FindErrorAsync(query) is not { } error) return plan;
+        return query.Rules.HasEarlierSemantics ? plan with { Defect = error.Reason } : throw error;
+    }
 
     // A window that cannot close is one more key of running totals.
     private static async Task<TotalRows?> TotalsOfAsync(BoundStream query, StreamRows rows)

@@ -17,6 +17,7 @@ internal static class ViewRules
         if (!view.From.Earliest) faults.Add(new("/from", "A stream begins with all rows of a view. Use 'earliest'."));
         if (view.State is not { Ttl: null, WhenFull: FullStatePolicy.Pause })
             faults.Add(new("/state", "A stream has all rows of a view. Set the time to live and the policy on that view."));
+        view = view with { Rules = view.Rules with { View = ViewHub.ViewOf(view.Hub) } };
         if (!view.Rules.HasDeletes) return view with { Rules = view.Rules with { HasViewWatermark = view.EventTime is not null } };
         return view with { Columns = [.. view.Columns, new(Retractions.Gone, "BOOLEAN", [RowChanges.Mark])] };
     }

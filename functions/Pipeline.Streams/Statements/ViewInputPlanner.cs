@@ -33,6 +33,8 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
             return [timed];
 
         var (query, error) = await TryCompileAsync(name, parts, inputs, ct);
+        // A timeout would fire at once over inlined or changing rows too.
+        if (error?.Faults[0].Code == ErrorCodes.NotSupported) throw error;
         // Over a changing table, the planner stores all rows for any query.
         var changing = inputs.ConvertAll(input => input with { IsAppendOnly = false });
         if (running is not null && !readsViews)
@@ -59,8 +61,7 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         }
 
         var stored = inputs.Where(input => query.State?.Table is not null && !input.IsAppendOnly && growing.Contains(input.View));
-        notices.AddRange(stored.Select(input =>
-            $"The state grows with the view '{input.View}', whose rows are all stored. To bound it, give that view a retention."));
+        notices.AddRange(stored.Select(input => MaintainedRule.GrowsWithView(input.View)));
         return inputs;
     }
 
