@@ -101,7 +101,6 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Refresh_OfAViewOverAClosedSource_NeedsOnlyPrivilegesOnTheView()
     {
         var user = new ClusterSession(Cluster, await Cluster.AddUserAsync("trader", "submitter"));
@@ -113,7 +112,6 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Values_OfAnyType_ReachTheUpperViewUnchanged_AndItCanBeReplaced()
     {
         _app.Hubs.Append("events", 0, """{"k": "a, \"b\"", "n": 3, "t": "2026-01-05T08:00:00.000001Z"}""");
@@ -130,7 +128,6 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Join_OfTwoViewsOf500Rows_KeepsItsStateAtTenTimesTheEvents()
     {
         await _app.RunAsync(
@@ -149,7 +146,6 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Theory]
-    [Trait("Tier", "Long")]
     [InlineData("select k, n from held")]
     [InlineData("select k, max(held.n) + count(*) as n from ticks join held using (k) group by k")]
     [InlineData("select k, sum(amount) as n from paid group by k")]
@@ -173,7 +169,6 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Column_OfASource_WidensWithItsViews_UnlessAChangelogHasIt()
     {
         var wider = Source.Replace("create", "create or replace").Replace("n int", "n double");
@@ -191,7 +186,6 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Alert_OnKeyedTotals_IsAtMostTenRequestsBehindItsEvent()
     {
         await _app.RunAsync(Source, Held, "create sink big from held with (alert.name = 'big', alert.when = 'n > 5')", "flush");

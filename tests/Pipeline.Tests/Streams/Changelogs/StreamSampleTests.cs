@@ -5,7 +5,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Streams.Changelogs;
 
 /// <summary>The trading desk and the traffic sample equal batch queries, on two hosts of which one is killed in a commit.</summary>
-[Trait("Tier", "Long")]
+[Trait("Tier", "Full")]
 public sealed class StreamSampleTests : IAsyncLifetime
 {
     private readonly StreamCluster _app = new();
@@ -54,7 +54,7 @@ public sealed class StreamSampleTests : IAsyncLifetime
 
     [Theory]
     [InlineData("trading", "desk.sql", "desk-events.sql", "desk", 12)]
-    [InlineData("traffic", "traffic.sql", "readings.sql", "readings", 24)]
+    [LongData("traffic", "traffic.sql", "readings.sql", "readings", 24)]
     public async Task State_AfterTenTimesTheEvents_IsNoLarger(string sample, string script, string generator, string hub, int hours)
     {
         await _app.RunAsync(Repository.Read($"samples/{sample}/{script}").TrimEnd().TrimEnd(';').Split(';'));

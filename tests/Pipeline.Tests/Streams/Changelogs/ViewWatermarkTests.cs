@@ -57,7 +57,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Theory]
-    [Trait("Tier", "Long")]
     [InlineData(Moves, 3)]
     [InlineData("select k, window_start, max(n) as n from bars group by k, tumble(window_start, '1 minute')", 3)]
     [InlineData("from bars", 4)]
@@ -79,7 +78,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Theory]
-    [Trait("Tier", "Long")]
     [InlineData("from bars where n < 3")]
     [InlineData($"{Moves} qualify move = 0")]
     [InlineData("select k, window_start from bars group by k, tumble(window_start, '1 minute') having max(n) < 3")]
@@ -104,7 +102,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Window_OverPlainRows_DropsALateEvent_ButNotThoseOfAPartitionThatWasIdle()
     {
         await _app.RunAsync(
@@ -122,7 +119,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Over_AtTenTimesTheBars_KeepsItsState()
     {
         await _app.RunAsync(Source(), View("bars", Bars), View("moves", Moves));
@@ -169,7 +165,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task StoredView_ThatInlinesWindows_HasAnAlarm_UntilItIsReplaced()
     {
         await _app.RunAsync(Source(), View("bars", Bars));
@@ -193,7 +188,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task View_ThatGainsARunningTotal_HasItOverAllEvents()
     {
         await _app.RunAsync(Source(", partition_key = 'k'"), View("sums", "select t from ticks"));
@@ -207,7 +201,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task IntervalJoin_OfAReplacedView_HasItsStoredRows()
     {
         const string Pairs = "select a.n, b.n as next from paid a join paid b on a.k = b.k and b.t > a.t and b.t < a.t + interval 1 minute";
@@ -235,7 +228,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Theory]
-    [Trait("Tier", "Long")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task View_ThatMustRecomputeTheOneBelow_IsRejectedOnceItsLookupFolderGainsOrLosesAFile(bool deletes)
@@ -268,7 +260,6 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Long")]
     public async Task Replacement_ThatWouldLeaveRemovedRowsInASink_IsRejectedUntilThatIsDropped()
     {
         await _app.RunAsync(Source(), View("plain", "select k, t as window_start, n::hugeint as n from ticks"), View("bars", Bars));
