@@ -169,6 +169,53 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Erasure_WhoseFilesAreNotYetDeleted_ResetsASubscriber_InsteadOfRetractingTheRows()
+    {
+        Send(new Random(1), minute: 1);
+        await _app.RunAsync(Source, Paid(1), "flush");
+        var subscriber = new Subscriber(Cluster, "paid");
+        Assert.Contains("key1", await subscriber.CatchUpAsync(), StringComparison.Ordinal);
+        var version = (await Cluster.AnyHost().Get<Changelog>().GetAsync("paid", default)).Version;
+        var isCommitted = false;
+        using var held = Cluster.Storage.Hold(sent =>
+        {
+            if (!sent.IsChange || !sent.FullPath.StartsWith("datasets/paid/", StringComparison.Ordinal)) return false;
+            if (isCommitted) return true;
+            isCommitted = sent.FullPath == $"datasets/paid/_delta_log/{version + 1:D20}.json";
+            return false;
+        });
+
+        var erasing = CauseAsync(Mishap.Erase, new Random(1));
+        Assert.NotSame(erasing, await Task.WhenAny(held.Sent, erasing));
+        Cluster.ExpireCaches();
+        var rows = await subscriber.CatchUpAsync();
+        held.Release();
+        await erasing;
+
+        Assert.DoesNotContain("key1", rows, StringComparison.Ordinal);
+        Assert.Equal(2, subscriber.Resets);
+    }
+
+    [Fact]
+    public async Task Readers_ThatAreMoreCommitsBehindThanOneReadTakes_GetAllRows()
+    {
+        Send(new Random(1), minute: 1);
+        await _app.RunAsync(Source, Paid(1), "create materialized view copy as from paid", "flush");
+        var subscriber = new Subscriber(Cluster, "paid");
+        await subscriber.CatchUpAsync();
+        var tables = Cluster.AnyHost().Get<TableCommitter>();
+        for (var commit = 0; commit < Changelog.MaxCommits; commit++)
+            await tables.CommitAsync("paid", _ => new TableChange("OPTIMIZE") { DataChange = false }, default);
+
+        Send(new Random(2), minute: 2);
+        var rows = await _app.RunAsync("flush", "from paid");
+
+        Assert.Equal(rows, await _app.RunAsync("from copy"));
+        Assert.Equal(rows, await subscriber.CatchUpAsync());
+        Assert.Equal((1, 1), (subscriber.Resets, (await _app.StateAsync("copy")).Generation));
+    }
+
+    [Fact]
     public async Task Column_OfASource_WidensWithItsViews_UnlessAChangelogHasIt()
     {
         var wider = Source.Replace("create", "create or replace").Replace("n int", "n double");

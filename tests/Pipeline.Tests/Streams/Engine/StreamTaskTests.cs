@@ -142,6 +142,26 @@ public sealed class StreamTaskTests : IDisposable
     }
 
     [Fact]
+    public async Task Deduplicate_AfterARestoreFromASnapshot_KnowsTheKeysOfTheDeltasThatItReplaced()
+    {
+        var options = Options with { Deduplicate = new DeduplicateSpec(["symbol"], TimeSpan.FromSeconds(10)) };
+        var query = await CompileAsync("select symbol, count(*) as n from trades group by symbol, tumble(time, '1 hour')");
+        using var task = await StreamTask.OpenAsync(query, options, default);
+        await task.ApplyAsync(Batch(new StreamEvent(0, 1, "A", 1, 1, 0)), default);
+        await task.WriteDeltaAsync(Path.Combine(_folder, "delta.parquet"), default);
+        await task.ApplyAsync(Batch(new StreamEvent(0, 2, "B", 1, 1, Second)), default);
+        var snapshot = Path.Combine(_folder, "snapshot.parquet");
+        await task.WriteSnapshotAsync(snapshot, default);
+
+        using var restored = await StreamTask.OpenAsync(query, options, default);
+        await restored.RestoreAsync([snapshot], task.Position, default);
+        await restored.ApplyAsync(Batch(new(0, 3, "A", 1, 1, 0), new(0, 4, "B", 1, 1, Second)), default);
+
+        var closed = await restored.CloseAsync(3600 * Second, default);
+        Assert.Equal(["[\"A\",1]", "[\"B\",1]"], await _rows.OfAsync(restored, closed));
+    }
+
+    [Fact]
     public async Task Restore_FilesOfVersionOne_GoesOnWithTheirWindows()
     {
         var query = await CompileAsync("select symbol, count(*) as n from trades group by symbol, hop(time, '10s', '20s')");

@@ -88,6 +88,33 @@ public abstract class CheckpointTests(bool hasLeases) : IDisposable
     }
 
     [Fact]
+    public async Task Snapshot_OlderThanOneThatACommitWroteMeanwhile_IsDiscarded()
+    {
+        var (writing, release) = HoldSnapshot();
+        await using (var host = await StartAsync())
+        {
+            await CommitAsync(host, "hot");
+            var path = await writing.WaitAsync(TimeSpan.FromMinutes(2));
+            // A commit writes its own snapshot if a quarter of the state is new.
+            var first = _symbols.Count;
+            for (var i = 0; i < Keys / 2; i++) Trade($"new{i}");
+            _bed.Time.Advance(TimeSpan.FromMilliseconds(250));
+            await host.DeliverAsync(0, first, Keys / 2);
+            await UntilAsync(host, state => state.Snapshot is not null);
+            var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _bed.Store.After = call => Task.FromResult(call.Path == path && written.TrySetResult());
+
+            release.SetResult();
+            await written.Task.WaitAsync(TimeSpan.FromMinutes(2));
+
+            var file = Path.Combine(_bed.Folder, StateStore.Container, path);
+            await UntilAsync(host, state => state.Snapshot?.Path == path || !File.Exists(file));
+        }
+
+        await AssertCountsAsync();
+    }
+
+    [Fact]
     public async Task Snapshot_FailingInTheBackground_IsWrittenByACommit()
     {
         _bed.Store.Before = call =>
