@@ -264,6 +264,8 @@
     items:
     - name: Upgrade
       href: operate/upgrade/overview.md
+    - name: Upgrade to 1.6
+      href: operate/upgrade/1.6.md
     - name: Upgrade to 1.5
       href: operate/upgrade/1.5.md
     - name: Upgrade to 1.4
