@@ -25,7 +25,8 @@ internal sealed class StatementSnapshot(DatasetCatalog statement)
         await Concurrent.ForEachAsync(record.Reads.UnionBy(changed, version => version.Name), async version =>
         {
             TransactionScope.Leave();
-            await version.EnsureHoldsAsync(statement.Log, await statement.Log.FindAsync(version.Name, ct), ct);
+            var latest = await statement.Log.FindAsync(version.Name, ct);
+            await version.EnsureHoldsAsync(statement.Log, await statement.Log.Locks.WaitForReaderAsync(latest, ct), ct);
         }, ct);
     }
 

@@ -65,6 +65,21 @@ internal sealed class TableLocks(IObjectStore store, DeltaLog log, TransactionSt
         }
     }
 
+    /// <summary>Waits if a version is the lock of a transaction that also depends on a table which it has only read.</summary>
+    /// <remarks>
+    /// Others may change that table once the transaction has checked it, and they follow the transaction in the serial order. So a
+    /// serializable reader must not see their commits together with the rows from before the transaction.
+    /// </remarks>
+    /// <returns>The version itself, or the latest one after the wait.</returns>
+    public async Task<DeltaSnapshot?> WaitForReaderAsync(DeltaSnapshot? table, CancellationToken ct)
+    {
+        if (table is null || !IsLock(table)) return table;
+        RunAsApp();
+        var record = await OwnerOfAsync(table, ct) is { } id ? await transactions.FindAsync(id, ct) : null;
+        var changesAllItReads = record is not null && record.Reads.All(read => record.Find(read.Name) is not null);
+        return changesAllItReads ? table : await WaitAsync(table.Dataset, ct);
+    }
+
     /// <summary>What a transaction changes about a table; null if its staged commits were deleted.</summary>
     public async Task<SquashedCommit?> ReadAsync(TransactionRecord record, string dataset, CancellationToken ct) =>
         record.Find(dataset) is { } table && await transactions.ReadAsync(record, record.CommitsOf(dataset), ct) is { } commits

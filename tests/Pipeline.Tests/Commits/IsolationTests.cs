@@ -1,5 +1,6 @@
 using Pipeline.Sql;
 using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Commits;
 
@@ -66,6 +67,48 @@ public sealed class IsolationTests(SharedCluster shared) : IClassFixture<SharedC
     }
 
     [Fact]
+    public async Task SerializableTransaction_ThatHasReadATableOfAnUndecidedCommit_DoesNotCommit()
+    {
+        var (early, late) = (Serializable(), Serializable());
+        await early.RunAsync(
+            "create table doctors as select 1 n", "create table nurses as select 1 n", "begin", "from nurses", "delete from doctors");
+        await late.RunAsync("begin", "from doctors", "delete from nurses");
+        using var decision = _cluster.Storage.Hold(IsWriteOfRecord, skipped: 1);
+
+        var commit = early.RunAsync("commit");
+        await decision.Sent;
+        var reply = await late.TryAsync("commit");
+        decision.Release();
+        await commit;
+
+        Assert.Equal(ErrorCodes.WriteConflict, Assert.IsType<Reply.Failed>(reply).Code);
+        Assert.Equal("1", await _one.RunAsync("from doctors union all from nurses"));
+    }
+
+    [Fact]
+    public async Task SerializableQuery_ThatSeesALaterCommit_DoesNotMissAnUndecidedEarlierOne()
+    {
+        var (report, reader) = (Serializable(), Serializable());
+        await _one.RunAsync("create table receipts as select 1 n", "create table totals (n bigint)");
+        await report.RunAsync("begin", "insert into totals select count(*) from receipts");
+        await reader.RunAsync("begin", "from totals");
+        // A commit to one table writes its record, prepares the table, and then decides.
+        using var decision = new HeldCommit(_cluster.Storage, skipped: 2);
+        var commit = report.RunAsync("commit");
+        await decision.Sent;
+        await _other.RunAsync("insert into receipts values (2)");
+
+        // The report has not counted the second receipt, so whoever sees that receipt must also see the report's total.
+        var receipts = reader.TryAsync("from receipts");
+        await Task.WhenAny(receipts, decision.HasWaiter);
+        decision.Release();
+        await commit;
+
+        Assert.Equal(ErrorCodes.WriteConflict, Assert.IsType<Reply.Failed>(await receipts).Code);
+        Assert.Equal("1", await _one.RunAsync("from totals"));
+    }
+
+    [Fact]
     public async Task RepeatedRead_HasTheSameRowsAfterACompaction_AndFailsAfterAnInsert()
     {
         var reader = Serializable();
@@ -77,6 +120,8 @@ public sealed class IsolationTests(SharedCluster shared) : IClassFixture<SharedC
 
         Assert.Equal(ErrorCodes.WriteConflict, await reader.FailAsync("from seats"));
     }
+
+    private static bool IsWriteOfRecord(StorageRequest request) => request.Method == "PUT" && HeldCommit.IsOfRecord(request);
 
     private ClusterSession Serializable() => new(_cluster) { Isolation = TransactionModes.Serializable };
 }
