@@ -12,12 +12,14 @@ public sealed class RandomHistoryTests
 
     public static TheoryData<int> Seeds => TestTier.Seeds(8, gate: 1);
 
+    public static TheoryData<int> ContentionSeeds => TestTier.Seeds(2, gate: 1);
+
     [Fact]
     public void Workloads_Together_HaveAStepForEveryHandler()
     {
         using var lake = new TemporaryFolder();
         var steps = Workloads.All.SelectMany(make => make(new Steps(lake.Path), new Names("a", "b", "c", "v", "m")).AllSteps)
-            .Where(step => step is not (RequestStep or BlobStep));
+            .Where(step => step is not (RequestStep or BlobStep) && TransactionStatement.Parse(step.Sql) is null);
         var handlers = typeof(StatementHandler).Assembly.GetTypes()
             .Where(type => type.IsSubclassOf(typeof(StatementHandler)) && !type.IsAbstract);
 
@@ -65,6 +67,56 @@ public sealed class RandomHistoryTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(ContentionSeeds))]
+    [Trait("Tier", "Full")]
+    public async Task Transactions_ThatContendWhileACommitIsLate_SeeWhatTheModelAllows(int number)
+    {
+        var seed = TestTier.Seed(0) + number;
+        await using var cluster = await TestCluster.StartAsync(seed, hosts: 2);
+        var history = await History.StartAsync(cluster, $"Seed {seed}");
+        var contention = new Contention(history, new Random(seed));
+        foreach (var late in Footprint.All)
+        {
+            await history.ResetAsync();
+            foreach (var rival in Footprint.All.SelectMany(footprint => footprint.WithMirrorImage()))
+            {
+                var skipped = 0;
+                while (await RunContendedRoundAsync(cluster, history, contention, (late, rival), skipped)) skipped++;
+                Assert.NotEqual(0, skipped);
+            }
+
+            await history.CheckAsync();
+        }
+    }
+
+    // Returns false if the late commit has ended without a write to hold.
+    private static async Task<bool> RunContendedRoundAsync(
+        TestCluster cluster, History history, Contention contention, (Footprint Late, Footprint Rival) pair, int skipped)
+    {
+        var commitLateAsync = await history.BeginAsync(contention.DrawWriter(pair.Late));
+        var commitRivalAsync = await history.BeginAsync(contention.DrawWriter(pair.Rival));
+        var reader = contention.DrawReader();
+
+        using var held = new HeldCommit(cluster.Storage, skipped);
+        var late = commitLateAsync();
+        var isHeld = await Task.WhenAny(held.Sent, late) == held.Sent;
+        if (isHeld) history.Note($"{await held.Sent} is late");
+        else held.Release();
+        var others = RunOthersAsync();
+        await cluster.TrySkipWaitsAsync(Task.WhenAny(others, held.HasWaiter));
+        held.Release();
+        await cluster.SkipWaitsAsync(Task.WhenAll(late, others));
+        await history.RunAloneAsync(new Workload(Steps.Select(history.Names.A, history.Names.B)));
+        return isHeld;
+
+        async Task RunOthersAsync()
+        {
+            await commitRivalAsync();
+            await history.RunAsync(reader);
+        }
+    }
+
     private static async Task RunRoundAsync(TestCluster cluster, History history, Random random)
     {
         var workloads = Enumerable.Range(0, random.Next(2, 4)).Select(_ => Draw(history, random)).ToList();
@@ -98,7 +150,7 @@ public sealed class RandomHistoryTests
             random.Shuffle(tables);
             var names = history.Names with { A = tables[0], B = tables[1], C = tables[2] };
             var workload = Workloads.All[random.Next(Workloads.All.Count)](history.Steps, names);
-            if (history.Fits(workload)) return workload;
+            if (history.Fits(workload)) return workload with { Isolation = random.GetItems(Workloads.IsolationLevels, 1)[0] };
         }
     }
 }

@@ -53,6 +53,7 @@ internal sealed class ClusterSession(TestCluster cluster, string? key = null)
         var body = new JsonObject { ["query"] = sql };
         if (_transaction is not null) body["transaction"] = _transaction;
         if (_transaction is not null && Isolation is not null) body["isolation"] = Isolation;
+        if (sql.EndsWith(" for update", StringComparison.Ordinal)) body["dialect"] = "postgres";
         var isLocal = sql == "begin" || (sql is "commit" or "rollback" && _transaction is null or Unstarted);
         if (sql is "begin" or "commit" or "rollback") _transaction = sql == "begin" ? Unstarted : null;
         return isLocal ? new Reply.Done() : await SendAsync(HttpMethod.Post, "query", body.ToJsonString());

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
@@ -58,6 +59,10 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     public bool Fits(Workload workload) => _possible.TrueForAll(start => workload.AllSteps
         .Aggregate((ModelState?)start, (state, step) => state is null ? null : step.Plan(state)?.Invoke(state)) is not null);
 
+    /// <summary>Whether the model expects a step to succeed now, and to change something.</summary>
+    public bool HasEffect(Step step) =>
+        _possible.TrueForAll(state => step.Plan(state)?.Invoke(state) is { } after && state.ChangedIn(after).Length > 0);
+
     /// <summary>Runs a workload that nothing disturbs, so that it must succeed.</summary>
     public async Task RunAloneAsync(Workload workload)
     {
@@ -69,10 +74,40 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     public async Task<bool> RunAsync(Workload workload) =>
         await RunStepsAsync(workload) && (workload.Then is null || await RunAsync(workload.Then));
 
+    /// <summary>Runs the statements of a transaction, and leaves the transaction open.</summary>
+    /// <returns>A function that ends the transaction, and returns whether all of it has succeeded.</returns>
+    public async Task<Func<Task<bool>>> BeginAsync(Workload transaction)
+    {
+        var session = new ClusterSession(cluster) { Isolation = transaction.Isolation };
+        var statements = new List<(Step, Call)>();
+        var locksReads = transaction.Isolation != TransactionModes.ReadCommitted;
+        await CallAsync($"begin, {transaction.Isolation}", () => session.TryAsync("begin"));
+        foreach (var step in transaction.Steps)
+        {
+            if (await CallAsync(session, step.Sql) is not { Reply: Reply.Done } call) break;
+            statements.Add((step with { LocksReads = step.LocksReads || locksReads }, call));
+        }
+
+        return async () =>
+        {
+            var isComplete = statements.Count == transaction.Steps.Length;
+            var end = isComplete ? transaction.End! : "rollback";
+            var last = await CallAsync(session, end);
+            var commit = end == "commit" ? last : last with { Reply = new Reply.Failed(null, "It was rolled back.") };
+            _unchecked.Enqueue(new ObservedTransaction(statements, commit));
+            return isComplete && last.Reply is Reply.Done;
+        };
+    }
+
     private async Task<bool> RunStepsAsync(Workload workload)
     {
+        if (workload.End is not null)
+        {
+            var endAsync = await BeginAsync(workload);
+            return await endAsync();
+        }
+
         var session = new ClusterSession(cluster);
-        if (workload.End is { } end) return await RunTransactionAsync(session, workload.Steps, end);
         foreach (var step in workload.Steps)
         {
             var call = step switch
@@ -119,23 +154,6 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
             var content = await cluster.Storage.Objects.ReadAllAsync(DatasetFolders.Container, path, default);
             Require(content.AsSpan().IndexOf(Encoding.UTF8.GetBytes($"{_person}\\\"")) < 0, $"'{path}' has the erased person.");
         }
-    }
-
-    private async Task<bool> RunTransactionAsync(ClusterSession session, Step[] steps, string end)
-    {
-        var statements = new List<(Step, Call)>();
-        await CallAsync(session, "begin");
-        foreach (var step in steps)
-        {
-            if (await CallAsync(session, step.Sql) is not { Reply: Reply.Done } call) break;
-            statements.Add((step, call));
-        }
-
-        var isComplete = statements.Count == steps.Length;
-        var last = await CallAsync(session, isComplete ? end : "rollback");
-        var commit = isComplete && end == "commit" ? last : last with { Reply = new Reply.Failed(null, "It was rolled back.") };
-        _unchecked.Enqueue(new ObservedTransaction(statements, commit));
-        return isComplete && last.Reply is Reply.Done;
     }
 
     private async Task<Reply> CopyAsync(BlobStep blob)

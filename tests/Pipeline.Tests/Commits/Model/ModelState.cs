@@ -47,6 +47,10 @@ internal sealed record ModelState(
         _ => null,
     };
 
+    /// <summary>The names that stand for something else, or have other rows, in a later state.</summary>
+    public string[] ChangedIn(ModelState later) =>
+        [.. Names.Keys.Union(later.Names.Keys).Where(name => $"{this[name]}" != $"{later[name]}")];
+
     public ModelState With(string name, ModelRelation relation) => this with { Names = Names.SetItem(name, relation) };
 
     public ModelState Without(string name) => this with { Names = Names.Remove(name) };

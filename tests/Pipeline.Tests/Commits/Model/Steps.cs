@@ -6,7 +6,14 @@ namespace Pipeline.Tests.Commits;
 /// <summary>A statement with its meaning in READ COMMITTED.</summary>
 /// <param name="Sql">The statement.</param>
 /// <param name="Plan">Its effect, given what it sees when it starts; null if it must fail.</param>
-internal record Step(string Sql, Func<ModelState, Effect?> Plan);
+internal record Step(string Sql, Func<ModelState, Effect?> Plan)
+{
+    /// <summary>The names whose rows it reads. REPEATABLE READ and SERIALIZABLE lock their tables.</summary>
+    public string[] Reads { get; init; } = [];
+
+    /// <summary>Whether it locks the tables of <see cref="Reads"/> in READ COMMITTED too.</summary>
+    public bool LocksReads { get; init; }
+}
 
 /// <summary>A query, with its rows in a state.</summary>
 internal sealed record QueryStep(string Sql, Func<ModelState, string?> Rows) : Step(Sql, seen => Rows(seen) is null ? null : now => now);
@@ -37,7 +44,15 @@ internal sealed class Steps(string lake)
 
     public static Step Select(params string[] names) => new QueryStep(
         string.Join(" union all ", names.Select(name => $"select id, n from {name}")),
-        seen => names.Any(name => seen.RowsOf(name) is null) ? null : ModelState.Show(names.SelectMany(name => seen.RowsOf(name)!)));
+        seen => names.Any(name => seen.RowsOf(name) is null) ? null : ModelState.Show(names.SelectMany(name => seen.RowsOf(name)!)))
+    {
+        Reads = names,
+    };
+
+    public static Step SelectForUpdate(string name) =>
+        Select(name) with { Sql = $"select id, n from {name} for update", LocksReads = true };
+
+    public static Step Lock(string name) => Neutral($"lock table {name}", name) with { Reads = [name], LocksReads = true };
 
     public static Step Update(string name) => Rewrite($"update {name} set n = n + 1", name, _ => true,
         (rows, matched) => rows.SetItems(matched.Select(row => KeyValuePair.Create(row.Key, row.Value + 1))));
@@ -109,7 +124,10 @@ internal sealed class Steps(string lake)
     {
         var identity = NextNumber();
         return new($"create table {name} as select id, n from {source}",
-            seen => seen.RowsOf(source) is { } rows ? now => now.Create(name, new ModelTable(identity, rows)) : null);
+            seen => seen.RowsOf(source) is { } rows ? now => now.Create(name, new ModelTable(identity, rows)) : null)
+        {
+            Reads = [source],
+        };
     }
 
     public Step Replace(string name)
@@ -133,7 +151,10 @@ internal sealed class Steps(string lake)
             if (seen.RowsOf(source) is not { } all || seen[name] is not ModelTable) return null;
             var added = all.Where(row => row.Key.Length < MaxIdLength).ToDictionary(row => row.Key + suffix, row => row.Value);
             return now => added.Count == 0 ? now : now.Change(name, rows => rows.SetItems(added));
-        });
+        })
+        {
+            Reads = [source],
+        };
     }
 
     public Step Load(string name)
@@ -180,5 +201,8 @@ internal sealed class Steps(string lake)
             var matched = table.Rows.Where(row => matches(row.Value)).ToList();
             if (matched.Count == 0) return now => now;
             return now => matched.Except(now.RowsOf(name) ?? s_noRows).Any() ? null : now.Change(name, rows => change(rows, matched));
-        });
+        })
+        {
+            Reads = [name],
+        };
 }

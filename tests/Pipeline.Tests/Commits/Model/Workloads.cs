@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Tests.Commits;
 
 /// <summary>What one session does. It stops at its first error.</summary>
@@ -5,6 +7,9 @@ internal sealed record Workload(params Step[] Steps)
 {
     /// <summary>The statement that ends its transaction; null if each step commits by itself.</summary>
     public string? End { get; init; }
+
+    /// <summary>The isolation level of its transaction.</summary>
+    public string Isolation { get; init; } = TransactionModes.ReadCommitted;
 
     /// <summary>What the session does afterwards; null for nothing.</summary>
     public Workload? Then { get; init; }
@@ -21,6 +26,9 @@ internal sealed record Names(string A, string B, string C, string View, string M
 /// <summary>The kinds of workloads.</summary>
 internal static class Workloads
 {
+    public static string[] IsolationLevels { get; } =
+        [TransactionModes.ReadCommitted, TransactionModes.RepeatableRead, TransactionModes.Serializable];
+
     /// <summary>Those that change names or rows, or read rows.</summary>
     public static IReadOnlyDictionary<string, Func<Steps, Names, Workload>> Main { get; } =
         new SortedDictionary<string, Func<Steps, Names, Workload>>(StringComparer.Ordinal)
@@ -69,6 +77,10 @@ internal static class Workloads
         (s, n) => Transaction(s.Insert(n.A), Steps.MaterializeStaged(n.Materialized, n.A)),
         (s, n) => Transaction(s.Copy(n.C, n.B), Steps.Neutral($"grant select on {n.C} to {History.Auditor}")),
         (_, n) => Transaction(Steps.DefineView(n.View, n.B)),
+        (s, n) => Transaction(Steps.Lock(n.A), s.InsertFrom(n.B, n.A)),
+        (_, n) => Transaction(Steps.SelectForUpdate(n.A), Steps.Update(n.B)),
+        (_, n) => Transaction(Steps.Select(n.A), Steps.Delete(n.B)),
+        (_, n) => Transaction(Steps.Select(n.A), Steps.Select(n.B), Steps.Select(n.A)),
         (s, n) => new(Steps.Neutral($"alter table {n.A} add column c{s.NextNumber()} int default 1", n.A)),
         (s, n) => new(Steps.Neutral($"copy (from {n.A}) to 'lake:export{s.NextNumber()}.csv'", n.A)),
         (_, n) => new(Steps.Neutral($"grant select on {n.A} to {History.Auditor}", n.A), Steps.Neutral($"show grants on {n.A}")),
@@ -80,5 +92,5 @@ internal static class Workloads
 
     public static IReadOnlyList<Func<Steps, Names, Workload>> All { get; } = [.. Main.Values, .. Others];
 
-    private static Workload Transaction(params Step[] steps) => new(steps) { End = "commit" };
+    public static Workload Transaction(params Step[] steps) => new(steps) { End = "commit" };
 }
