@@ -13,6 +13,7 @@ public class SourceTests
     public void SourceFile_Length_FitsInAHead() => AssertNone(Repository.Files(".cs"), SourceRules.Length);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void AnyFile_MachinePaths_AreAbsent() => AssertNone(Repository.Files(Texts), SourceRules.MachinePaths);
 
     [Fact]

@@ -6,6 +6,7 @@ namespace Pipeline.Tests.Batch;
 public sealed class OuterAggregateTests
 {
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("exists (select 1 from t y where y.n = sum(x.n))")]
     [InlineData("not exists (select 1 from t y where y.n = sum(x.n))")]
     [InlineData("n in (select y.n from t y where y.n = sum(x.n))")]

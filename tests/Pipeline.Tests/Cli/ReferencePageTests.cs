@@ -39,6 +39,7 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void RoutesPage_HasEveryRoute()
     {
         var document = OpenApiDocument.Make(PipelineModules.Assemblies, [.. app.All.Values]);
@@ -59,6 +60,7 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void TriggersPage_LinksEveryOrchestratorAndTriggerToItsSource()
     {
         var sources = Repository.Files(".cs").Where(file => file.StartsWith("functions/", StringComparison.Ordinal))

@@ -113,6 +113,7 @@ public sealed class ResidencyTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("results/1", true)]
     [InlineData("results/1", false)]
     [InlineData("datasets/out", true)]

@@ -66,6 +66,7 @@ public sealed class BlobTriggerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Blob_InAnIdleAccountOfTenThousand_IsListedSeldomAndStillFound()
     {
         var (store, time, listings) = (new StorageClient(new MemoryStore()), new PauseWatch(), 0);

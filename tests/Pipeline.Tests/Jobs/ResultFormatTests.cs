@@ -78,6 +78,7 @@ public sealed class ResultFormatTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Write_Excel_HasTypedCellsAndNoFormula()
     {
         using var workbook = new XLWorkbook(new MemoryStream(await WriteAsync(Values, ResultFormat.Xlsx)));
@@ -116,6 +117,7 @@ public sealed class ResultFormatTests : IDisposable
         Assert.Contains("at most 1,048,575 rows", (await Assert.ThrowsAsync<ConflictException>(() => WriteAsync("select 1 as a from range(1048576)", ResultFormat.Xlsx))).Message, StringComparison.Ordinal);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Write_Arrow_IsReadByApacheArrow()
     {
         using var reader = new ArrowFileReader(new MemoryStream(await WriteAsync("select range as n, [range] as l, 'ü' || range as t from range(100000)", ResultFormat.Arrow)));

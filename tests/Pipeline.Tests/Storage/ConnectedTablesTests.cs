@@ -87,6 +87,7 @@ public sealed class ConnectedTablesTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("open:../secret", "relative segment")]
     [InlineData("open:..:secret", "it contains ':'")]
     [InlineData("open:/secret", "it begins with '/'")]

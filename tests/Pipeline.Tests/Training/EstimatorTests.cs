@@ -77,6 +77,7 @@ public sealed class EstimatorTests : IDisposable
 
     // A third of the rows with x = 9 are positive, and 1 in 15 of all.
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Trees, "", 0.2, 0.5)]
     [InlineData(Trees, """, "classWeights": "balanced" """, 0.8, 1)]
     [InlineData(Linear, "", 0.2, 0.5)]
@@ -91,6 +92,7 @@ public sealed class EstimatorTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Trees, "")]
     [InlineData(Linear, "")]
     [InlineData("\"mlp\"", """, "epochs": 4 """)]

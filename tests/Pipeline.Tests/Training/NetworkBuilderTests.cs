@@ -68,6 +68,7 @@ public class NetworkBuilderTests
     ];
 
     [Theory]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Networks))]
     public void Gradient_OfANetwork_IsThatOfNumericalDifferentiation(string layers)
     {

@@ -52,6 +52,7 @@ public sealed class OnnxTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("cross-entropy", """{ "column": "1 - class", "classes": 2 }""")]
     [InlineData("bce", """{ "column": "site = 'site1'", "names": ["false", "true"] }""")]
     public async Task Publish_Classes_AreToldAsPredictTellsThem(string loss, string label)

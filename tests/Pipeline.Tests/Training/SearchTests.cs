@@ -67,6 +67,7 @@ public sealed class SearchTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Publish_TheBestTrial_HasTheTableOfAllAsRows()
     {
         _training.WriteMoons();

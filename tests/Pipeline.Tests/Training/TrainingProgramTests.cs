@@ -27,6 +27,7 @@ public sealed class TrainingProgramTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Train_AnyNumberOfWorkers_HasTheSameBits()
     {
         var one = await _training.TrainAsync(Spec(""", "workers": 1 """), 3, "one");
@@ -60,6 +61,7 @@ public sealed class TrainingProgramTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("""{ "program": "tower" }""", "/model/program", "Did you mean 'towers'?")]
     [InlineData("""{ "program": "towers", "parameters": { "width": 0 } }""", "/model/parameters/width", "between 1 and")]
     [InlineData("""{ "program": "towers", "parameters": { "widht": 3 } }""", "/model/parameters/widht", "Did you mean 'width'?")]

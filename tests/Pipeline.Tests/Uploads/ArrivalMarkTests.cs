@@ -68,6 +68,7 @@ public sealed class ArrivalMarkTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Manifest_OfAnOverwrite_RemovesCompactedRowsInTheSameCommit()
     {
         await DeliverAsync(job: 1, minute: -30);
@@ -83,6 +84,7 @@ public sealed class ArrivalMarkTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task CorruptCopy_OverAFileOfTheTable_LeavesTheOthersReadable()
     {
         Write("a.parquet", minute: -30, id: 1);

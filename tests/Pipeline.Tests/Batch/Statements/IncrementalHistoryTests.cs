@@ -44,6 +44,7 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [LongData(Job.Append, 16)]
     [LongData(Job.Upsert, 6)]
     [InlineData(Job.Mirror, 6)]
@@ -70,6 +71,7 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Job.Mirror, "Upload Upload Compact RewriteSource", true)]
     [InlineData(Job.Append, "EmptyOutput RefillOutput", false)]
     public async Task Run_AfterRowsWereWrittenAgain_AddsNoneTwice(Job job, string steps, bool completes)

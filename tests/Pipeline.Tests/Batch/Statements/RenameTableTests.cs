@@ -47,6 +47,7 @@ public sealed class RenameTableTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task NewName_HasAllRowsOrNone_WhileItIsWritten()
     {
         await CreateAsync(Bed);

@@ -34,6 +34,7 @@ public sealed class OutputTableTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Job_ThatFails_LeavesItsValidatedRows()
     {
         await using var hub = new GridHub();

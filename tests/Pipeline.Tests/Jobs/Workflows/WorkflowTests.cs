@@ -18,6 +18,7 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
     public void Dispose() => _bed.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Run_WithLocalDataAndFiles_RunsTheStepsInDataOrder()
     {
         _bed.Write("data/orders/a.csv", "shop,amount\na,1\na,2\nb'--,4\nc,8\n");
@@ -45,6 +46,7 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Submit_WithErrorsInSeveralSteps_ReportsAllAndRunsNothing()
     {
         var run = await _bed.TryAsync("run", _bed.Workflow("errors", """
@@ -114,6 +116,7 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Run_WithAGraphLargerThanAnActivityCanReturn_SchedulesAllOfIt()
     {
         var values = $"[{string.Join(',', Enumerable.Range(1, 150))}]";

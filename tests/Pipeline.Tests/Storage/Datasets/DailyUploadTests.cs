@@ -31,6 +31,7 @@ public sealed class DailyUploadTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("10.25::DECIMAL(10,2)", "3.5", "10.25 3.50", "DECIMAL(10,2)")]
     [InlineData("10.25::DECIMAL(10,2)", "3.125", "10.250 3.125", "DECIMAL(11,3)")]
     [InlineData("1::INTEGER", "2", "1 2", "INTEGER")]
@@ -47,6 +48,7 @@ public sealed class DailyUploadTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("TIMESTAMP '2026-12-01 10:00:00.123456'", "TIMESTAMP")]
     [InlineData("'2026-12-01 10:00:00.123456'::TIMESTAMP_NS", "TIMESTAMP")]
     [InlineData("'2026-12-01 10:00:00.123456789'::TIMESTAMP_NS", "TIMESTAMP_NS")]
@@ -105,6 +107,7 @@ public sealed class DailyUploadTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("bad.csv", "id,v\n2,unknown\n", "column 'v' is BIGINT in the dataset but VARCHAR in 'bad.csv'")]
     [InlineData("bad.parquet", "select 2 as id, DATE '2026-12-01' as v", "column 'v' is BIGINT in the dataset but DATE in 'bad.parquet'")]
     [InlineData("day=1/bad.csv", "id,v\n2,2\n", "which is not partitioned")]

@@ -142,6 +142,7 @@ public sealed class DebeziumTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Events_ThatCannotBeApplied_AreDeadLettersWithTheirReasonsAndAllAreCounted()
     {
         await using var table = new TableBed();

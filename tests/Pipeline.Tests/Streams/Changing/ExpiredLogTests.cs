@@ -59,6 +59,7 @@ public sealed class ExpiredLogTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Update_OfAnOpenWindowWhoseEventsExpired_IsRejected()
     {
         const string Fields = TableBed.Debezium + """, "eventTime": "t" """;

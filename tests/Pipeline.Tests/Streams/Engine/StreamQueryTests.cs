@@ -17,6 +17,7 @@ public class StreamQueryTests
     internal static readonly TableSchema Symbols = new("symbols", [new("symbol", "VARCHAR"), new("sector", "VARCHAR"), new("lot", "INTEGER")]);
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("tumble(time, '1 minute')", StreamWindowKind.Tumbling, 60_000_000, 60_000_000, 0)]
     [InlineData("TUMBLE(time, INTERVAL 1 HOUR, '15 minutes')", StreamWindowKind.Tumbling, 3_600_000_000, 3_600_000_000, 900_000_000)]
     [InlineData("hop(time, '10s', '1 minute')", StreamWindowKind.Hopping, 60_000_000, 10_000_000, 0)]
@@ -79,6 +80,7 @@ public class StreamQueryTests
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("select symbol, count(*) from trades group by all", "Running totals need explicit grouping keys. List the columns instead of GROUP BY ALL. (line 1, column 8)")]
     [InlineData("select window_start, sum(size) from trades", "window_start needs a window. Add one to GROUP BY: tumble(time, '1 minute'), hop(time, '10 seconds', '1 minute'), cumulate(time, '10 minutes', '1 day'), sliding(time, '1 minute'), session(time, '5 minutes'). (line 1, column 8)")]
     [InlineData("select count(*) from trades group by tumble(time, '1s'), session(time, '1s')", "GROUP BY has 2 windows, but session cannot be combined. Create a stream for each. (line 1, column 58)")]

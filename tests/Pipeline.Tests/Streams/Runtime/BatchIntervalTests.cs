@@ -7,6 +7,7 @@ namespace Pipeline.Tests.Streams.Runtime;
 public sealed class BatchIntervalTests
 {
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData("", 40, 42)]
     [InlineData("250ms", 8, 11)]
     public async Task Commits_OfTwoSecondsOfEvents_FollowTheInterval(string interval, int min, int max)
