@@ -110,8 +110,12 @@ public sealed class StreamFunctions
     public Task<IActionResult> FlushAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/streams/{name}/flush")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) =>
-        ShowAsync(name, async () => await _runtime.FlushAsync(name, cancellationToken) ? await _streams.FindAsync(name, cancellationToken) : null);
+        CancellationToken cancellationToken) => ShowAsync(name, async () =>
+    {
+        var statements = request.HttpContext.RequestServices?.GetService<StreamStatements>();
+        var exists = await (statements?.EmitOpenWindowsAsync(name, cancellationToken) ?? _runtime.FlushAsync(name, cancellationToken));
+        return exists ? await _streams.FindAsync(name, cancellationToken) : null;
+    });
 
     /// <summary>Returns the latest results of a stream.</summary>
     [Function("GetStreamWindows")]

@@ -111,14 +111,29 @@ internal sealed class StreamStatements(
         return behind;
     }
 
+    /// <summary>Emits the open windows of a stream. If its query was cut into steps, the steps hold windows too, and come first.</summary>
+    /// <inheritdoc cref="StreamRuntime.FlushAsync(string, CancellationToken)" path="/returns|/exception"/>
+    public async Task<bool> EmitOpenWindowsAsync(string stream, CancellationToken ct)
+    {
+        foreach (var step in (await FindOwnerAsync(stream, ct))?.Part.FinalStep?.Steps ?? [])
+            await runtime.FlushAsync(StreamingViews.StreamOf(step), ct);
+        return await runtime.FlushAsync(stream, ct);
+    }
+
     /// <summary>Checks that a stream may be changed by a spec, or deleted. Its view would otherwise go stale without a word.</summary>
     /// <exception cref="ConflictException">SQL has defined it.</exception>
     public async Task EnsureIsNotFromSqlAsync(string stream, CancellationToken ct)
     {
-        if (StreamName.Fault(stream) is not null || await definitions.FindAsync(stream, ct) is not var (stored, _)) return;
-        if (DefinedBy.Of(stored.Spec)?.Name is not { } name || StreamingViews.StreamOf(name) != stream) return;
-        if ((await store.FindAsync(name, ct))?.Stream!.Noun() is { } noun)
-            throw new ConflictException($"The stream '{stream}' belongs to the {noun} '{name}'. Replace or drop that with SQL.");
+        if (await FindOwnerAsync(stream, ct) is var (name, part))
+            throw new ConflictException($"The stream '{stream}' belongs to the {part.Noun()} '{name}'. Replace or drop that with SQL.");
+    }
+
+    // The view or sink that has defined a stream; null for the stream of a spec.
+    private async Task<(string Name, StreamPart Part)?> FindOwnerAsync(string stream, CancellationToken ct)
+    {
+        if (StreamName.Fault(stream) is not null || await definitions.FindAsync(stream, ct) is not var (stored, _)) return null;
+        if (DefinedBy.Of(stored.Spec)?.Name is not { } name || StreamingViews.StreamOf(name) != stream) return null;
+        return (await store.FindAsync(name, ct))?.Stream is { } part ? (name, part) : null;
     }
 
     // Each after the views whose changelogs it reads.

@@ -95,6 +95,17 @@ public sealed class CrossWindowTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task LiveView_WhoseStreamIsFlushed_HasTheOpenWindowsOfItsStep()
+    {
+        await _app.RunAsync(Source, $"create materialized view moves as {Moves}");
+        foreach (var second in (int[])[10, 70, 130]) Send(0, "a", 1, second);
+
+        Assert.True(await _app.Cluster.AnyHost().Get<StreamStatements>().EmitOpenWindowsAsync("moves", default));
+
+        Assert.Equal("3:2", await _app.RunAsync("select count(*), count(before) from moves"));
+    }
+
+    [Fact]
     public async Task LiveView_WithALimitForEachWindow_IsRejectedWithTheFormThatWorks()
     {
         await _app.RunAsync(Source);
