@@ -84,9 +84,9 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     private void CheckQuotes()
     {
         if (_reader.Error == QuoteError.None) return;
-        throw new FormatException(_reader.Error == QuoteError.Unterminated
+        throw new QuotingException(_reader.Error == QuoteError.Unterminated
             ? $"Unterminated quote in line {Line}. Escape a quote inside a value by doubling it."
-            : $"A value in line {Line} begins with a quote, and goes on after the closing quote. {QuoteAdvice}");
+            : $"A value in line {Line} begins with a quote, but no quote closes the value at its end. {QuoteAdvice}");
     }
 
     // Where quotes enclose nothing, such a row may be a piece of a quoted value with a line break.

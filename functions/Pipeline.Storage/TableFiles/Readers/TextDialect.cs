@@ -64,12 +64,7 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
         var best = candidates.MaxBy(candidate => candidate.Regularity)!;
         if (best.Rows.Count == 0) throw new FormatException("It has no rows.");
         if (given is null && HasOneColumn(sample, best, context)) best = Split(sample, NoSeparator, hasQuotes: true, firstLine);
-        if (!best.HasQuotes)
-        {
-            context.Report.Add("Quotes are read as a part of the values, also at the start of a value, "
-                + "because more rows then have the same number of values.");
-        }
-
+        if (!best.HasQuotes) context.Report.Add(UnquotedFiles.Note);
         return TextHeader.Find(best, firstLine, context) with
         {
             KeepsEmptyRows = context.Options.Keep.HasFlag(KeepOptions.EmptyRows),

@@ -116,14 +116,32 @@ internal static class TextTable
     private static async Task<TextLayout> ConvertAsync(
         string file, Encoding encoding, TextDialect dialect, ReadContext context, string target, TaskFolder folder, CancellationToken ct)
     {
-        var seen = dialect.Names.Select((_, i) => new TextColumn(context.Options, context.DurationColumns.Contains(i))).ToList();
-        Profile(Open(), dialect, seen, context.Report, ct);
+        List<TextColumn> seen;
+        try
+        {
+            seen = ProfileColumns();
+        }
+        catch (QuotingException) when (dialect is { QuotesStrings: false, Escape: not QuoteEscape.Backslash })
+        {
+            if (!UnquotedFiles.Matches(Open(), dialect, ct)) throw;
+            context.Report.Add(UnquotedFiles.Note);
+            dialect = dialect with { HasQuotes = false };
+            seen = ProfileColumns();
+        }
+
         var layout = Choose(dialect, seen, Open, context);
         using var reader = new TextCells(Open(), dialect);
         await CellConverter.ConvertAsync(reader, layout.Columns, context, target, folder, ct);
         return layout;
 
         TextReader Open() => TextEncodings.Read(file, encoding);
+
+        List<TextColumn> ProfileColumns()
+        {
+            var columns = dialect.Names.Select((_, i) => new TextColumn(context.Options, context.DurationColumns.Contains(i))).ToList();
+            Profile(Open(), dialect, columns, context.Report, ct);
+            return columns;
+        }
     }
 
     private static void CheckWidth(TextCells row, int width, TextDialect dialect)

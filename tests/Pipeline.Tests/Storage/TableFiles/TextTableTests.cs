@@ -85,6 +85,12 @@ public sealed class TextTableTests : IDisposable
     }
 
     [Fact]
+    public async Task Convert_UnquotedFileWithALeadingQuote_KeepsEveryRowAndQuote() => Assert.Equal(
+        "\"big frame|1 lamp|2 pipe 12\" steel|3",
+        RowsOf(await ConvertAsync("what\tn\n\"big frame\t1\nlamp\t2\npipe 12\" steel\t3\n"u8.ToArray())));
+
+    [Fact]
+    [Trait("Tier", "Full")]
     public async Task Convert_RowBeyondTheLimit_IsRejected()
     {
         var text = $"a,b\n1,2\n3,\"{new string('x', 17 << 20)}";
@@ -139,8 +145,10 @@ public sealed class TextTableTests : IDisposable
     [InlineData("a,b\n1,2\n3,4,5\n", "Line 3 has 3 values, but the table has 2 columns.")]
     [InlineData("a,b\n1,\"2\n3,4\n", "Unterminated quote in line 2.")]
     [InlineData("a,b\n1,2\n3,\"cut", "Unterminated quote in line 3.")]
-    [InlineData("a,b\n\"big frame,1\nlamp,2\npipe 12\" steel,3\n", "A value in line 2 begins with a quote, and goes on after")]
-    [InlineData("a,b\n\"frame 7\" oak\",1\n", "A value in line 2 begins with a quote, and goes on after")]
+    [InlineData("a,b\n1,x\n2,y\n3,\"cut", "Unterminated quote in line 4.")]
+    [InlineData("a,b\n\"big frame,1\n12\" pipe,2\n\"lamp, red\",3\n", "A value in line 2 begins with a quote, but no quote closes")]
+    [InlineData("a,b\n\"frame 7\" oak\",1\n\"lamp\",2\n", "A value in line 2 begins with a quote, but no quote closes")]
+    [InlineData("a,b\nw,0\nx,1\ny,2\n\"7\" oak\",3\n\"8\"\" elm\",4\n", "A value in line 5 begins with a quote, but no quote closes")]
     [InlineData("a;b\n\"x;1\ny;2\nz;3\nw;4\n5;\"two\nlines\"\n", "Line 7 has a quote and too few values")]
     [InlineData("shop;sales\na;1,5\nb;2,5\nTotal:;4\n", "Line 4 is the total of the rows above it.")]
     [InlineData("", "It has no rows.")]
