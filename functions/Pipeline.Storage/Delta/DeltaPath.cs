@@ -58,6 +58,11 @@ internal static partial class DeltaPath
             : new DeltaLogFile(path, version, IsCheckpoint: true, 1, 1);
     }
 
+    /// <summary>The first version that a checksum file or a compacted log describes; null for other objects.</summary>
+    public static long? SummarizedVersionOf(string path) =>
+        long.TryParse(Summary().Match(path).Groups["version"].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var version)
+            ? version : null;
+
     /// <summary>The object that a file of the log is.</summary>
     /// <exception cref="DeltaException">The file is elsewhere.</exception>
     public static string ToObject(string dataset, string path)
@@ -75,6 +80,9 @@ internal static partial class DeltaPath
 
     [GeneratedRegex(@"/_delta_log/(?<version>[0-9]{20})(?:\.(?<checkpoint>checkpoint)(?:\.(?<part>[0-9]{10})\.(?<parts>[0-9]{10})|\.[0-9a-fA-F-]{36})?\.(?:parquet|json)|\.json)$")]
     private static partial Regex LogFile();
+
+    [GeneratedRegex(@"/_delta_log/(?<version>[0-9]{20})\.(?:crc|[0-9]{20}\.compacted\.json)$")]
+    private static partial Regex Summary();
 
     [GeneratedRegex("(?<id>[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})[^/]*$")]
     private static partial Regex Uuid();

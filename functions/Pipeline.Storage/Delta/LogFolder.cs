@@ -22,6 +22,11 @@ internal sealed class LogFolder(string dataset, IReadOnlyList<ObjectInfo> object
     /// <summary>The files of all copied histories, also of copies that have failed.</summary>
     public IEnumerable<ObjectInfo> HistoryFiles => Named(DeltaPath.HistoryPrefix);
 
+    /// <summary>
+    /// The checksum files and compacted logs of other engines. These optional files repeat the paths and statistics of commits.
+    /// </summary>
+    public IEnumerable<ObjectInfo> Summaries => objects.Where(file => DeltaPath.SummarizedVersionOf(file.Path) is not null);
+
     /// <summary>The commits before an entry that a deletion has not emptied.</summary>
     public List<ObjectInfo> UnerasedBefore(long entry) =>
     [

@@ -117,8 +117,14 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         await Concurrent.ForEachAsync(old.Concat(history), file => file.File.IsCheckpoint
             ? log.Writer.DeleteAsync(file.File.Path, ct) : log.Writer.EraseAsync(table.Dataset, file.Info, ct), ct);
         var abandoned = folder.Start <= table.Entry ? folder.HistoryFiles.Except(history.Select(file => file.Info)) : [];
-        await Concurrent.ForEachAsync(abandoned, file => log.Writer.DeleteAsync(file.Path, ct), ct);
+        await DeleteAsync(abandoned.Concat(folder.Summaries), ct);
         log.Purge(table.Dataset);
+    }
+
+    /// <summary>Deletes the <see cref="LogFolder.Summaries"/> of a table, which can have values that its commits no longer have.</summary>
+    public async Task DeleteSummariesAsync(DeltaSnapshot table, CancellationToken ct)
+    {
+        if (TableRules.IsMaintained(table)) await DeleteAsync((await DeltaLogListing.AllAsync(store, table.Dataset, ct)).Summaries, ct);
     }
 
     /// <summary>Removes all earlier versions of a table at once, with what their log tells of values. Who just reads one of them fails.</summary>
@@ -129,6 +135,9 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         await log.Copies.EraseAsync(table.Dataset, gone, ct);
         await EraseHistoryAsync(table, gone, ct);
     }
+
+    private Task DeleteAsync(IEnumerable<ObjectInfo> files, CancellationToken ct) =>
+        Concurrent.ForEachAsync(files, file => log.Writer.DeleteAsync(file.Path, ct), ct);
 
     // A cached snapshot does not know of the checkpoints that other instances have written.
     private async Task<bool> HasRecentCheckpointAsync(DeltaSnapshot table, CancellationToken ct) =>
@@ -174,6 +183,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         // Each day's last one stays. Otherwise none of a busy table would get older than the retention, and its log would never shrink.
         spare.ExceptWith(files.Where(f => f.File.IsCheckpoint && f.File.Version > first)
             .GroupBy(f => f.Info.LastModified.UtcDateTime.Date).Select(day => day.Max(f => f.File.Version)));
+        await DeleteAsync(folder.Summaries.Where(file => DeltaPath.SummarizedVersionOf(file.Path) <= first), ct);
         foreach (var (file, _) in files.Where(f => f.File.Version < first || (f.File.IsCheckpoint && spare.Contains(f.File.Version))))
             await log.Writer.DeleteAsync(file.Path, ct);
         foreach (var (file, _) in folder.EntriesOf(table.Layout.History).Where(_ => first >= table.Layout.FirstEntry))

@@ -195,7 +195,13 @@ public sealed class TableEraser
         if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
         if (await SearchHistoryAsync(table, subject, ct) is not { } found) return [];
         var records = await FileRecords.OrphansNamingAsync(_store, table, [.. subject.Keys.Select(key => key.Value)], ct);
-        if (found is { Holders: [], Missing: [], IsInLog: false } && records.Count == 0) return [];
+        if (found is { Holders: [], Missing: [], IsInLog: false } && records.Count == 0)
+        {
+            // An earlier erasure may have been interrupted, and up to version 1.5 it left these files.
+            await _listing.Upkeep.DeleteSummariesAsync(table, ct);
+            return [];
+        }
+
         if (records.Count > 0)
         {
             await _tables.CommitAsync(dataset, now => now is null ? null
