@@ -63,8 +63,8 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     /// <exception cref="StorageException">The name is taken.</exception>
     public async Task<DeltaSnapshot> CopyAsync(CancellationToken ct)
     {
-        // If anybody uses the name from now on, the commit finds its entry taken.
-        var start = await DeltaLogListing.StartAsync(_store, name, ct);
+        // If anybody uses the name from now on, the commit finds its entry taken. In the recycle bin, no log outlives its table.
+        var start = RecycleBin.Contains(name) ? 0 : await DeltaLogListing.StartAsync(_store, name, ct);
         if (Key is not null) await Key.EnsureIsNewAsync(_store, datasets.Log, start, ct);
         await CopyFilesAsync(ct);
         await CopyCountersAsync(ct);

@@ -91,19 +91,25 @@ internal sealed class CopyPins(IObjectStore store)
     /// <param name="dataset">The dataset.</param>
     /// <param name="table">Its latest version; null to leave out all pinned files.</param>
     /// <param name="ct">Cancels the listing.</param>
-    public async Task<List<ObjectInfo>> ListOwnAsync(string dataset, DeltaSnapshot? table, CancellationToken ct)
+    public async Task<List<ObjectInfo>> ListOwnAsync(string dataset, DeltaSnapshot? table, CancellationToken ct) =>
+        (await ListFolderAsync(dataset, table, ct)).Own;
+
+    /// <summary>The result of <see cref="ListOwnAsync"/>, and the folder's pins with their times if they may hide a file.</summary>
+    public async Task<(List<ObjectInfo> Own, List<(CopyPin Pin, DateTimeOffset At)> Pins)> ListFolderAsync(
+        string dataset, DeltaSnapshot? table, CancellationToken ct)
     {
         while (true)
         {
             var files = await store.ListSortedAsync(Container, $"{dataset}/", ct).ToListAsync(ct);
             var listedPins = files.FindAll(file => CopyLink.IsPin(file.Path));
-            if (files.RemoveAll(file => CopyLink.IsPin(file.Path)) == 0) return files;
+            if (files.RemoveAll(file => CopyLink.IsPin(file.Path)) == 0) return (files, []);
             var unknown = files.Select(one => one.Path).Where(DatasetFolders.IsTableFile).Except(table?.LoggedObjects() ?? []).ToHashSet();
-            if (unknown.Count == 0) return files;
+            if (unknown.Count == 0) return (files, []);
             var pins = await Concurrent.SelectAsync(listedPins, pin => FindAsync(pin.Path, ct), ct);
             if (pins.Contains(null)) continue;
             unknown.IntersectWith(pins.SelectMany(pin => pin!.Originals()));
-            return files.FindAll(file => !unknown.Contains(file.Path));
+            files.RemoveAll(file => unknown.Contains(file.Path));
+            return (files, [.. listedPins.Zip(pins, (file, pin) => (pin!, file.LastModified))]);
         }
     }
 

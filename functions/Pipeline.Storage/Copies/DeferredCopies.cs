@@ -38,11 +38,15 @@ internal sealed class DeferredCopies(IObjectStore store, DeltaLog log)
     public async Task ReleaseAsync(CopyLink link, CancellationToken ct)
     {
         TableLocks.RunAsApp();
-        var originals = (await _pins.FindAsync(link.PinPath(), ct))?.Originals().ToList() ?? [];
+        var pin = await _pins.FindAsync(link.PinPath(), ct);
+        var originals = pin?.Originals().ToList() ?? [];
         var left = await DeleteUnusedAsync(link.Source, originals, link, keepsHistory: true, ct);
         await _pins.Store.DeleteAsync(Container, link.PinPath(), ct);
         // Whoever has just given up the others may still have seen this pin.
         await DeleteUnusedAsync(link.Source, left, link, keepsHistory: true, ct);
+        // If the pin is missing, an earlier attempt may have died here.
+        if (pin is null || pin.Files.Values.Any(PinTombstones.HasUserValues))
+            await new PinTombstoneEraser(store, log).EraseAsync(link.Source, ct);
         await _pins.Store.DeleteAsync(Container, link.Path(), ct);
     }
 

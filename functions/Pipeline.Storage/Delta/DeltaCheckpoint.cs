@@ -54,6 +54,28 @@ internal static class DeltaCheckpoint
             """);
     }
 
+    /// <summary>Copies a checkpoint in Parquet to a local file, without some tombstones; null if it has none of those.</summary>
+    public static async Task<string?> CopyWithoutAsync(
+        IObjectStore store, string path, Predicate<DeltaRemove> isUnwanted, TaskFolder folder, CancellationToken ct)
+    {
+        var local = await CopyAsync(store, path, folder, ct);
+        if (!(await FooterReader.ReadAsync(local, path, ct)).Columns.Any(column => column.Name == "remove")) return null;
+        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        var source = $"read_parquet({SqlText.File(local)}, hive_partitioning = false)";
+        var unwanted = session.ReadStrings($"SELECT CAST(to_json(remove) AS VARCHAR) FROM {source} WHERE remove.path IS NOT NULL")
+            .ConvertAll(DeltaAction.Parse<DeltaRemove>).FindAll(isUnwanted);
+        if (unwanted.Count == 0) return null;
+
+        var (paths, filtered) = (folder.File("unwanted.json"), folder.File("filtered.parquet"));
+        await File.WriteAllLinesAsync(paths, unwanted.Select(tombstone => JsonSerializer.Serialize(new { path = tombstone.Path })), ct);
+        session.Execute($$"""
+            COPY (SELECT * FROM {{source}} WHERE remove.path IS NULL OR remove.path NOT IN (
+                FROM read_json({{SqlText.File(paths)}}, format = 'newline_delimited', columns = {path: 'VARCHAR'})))
+            TO {{SqlText.Literal(filtered)}} (FORMAT parquet, COMPRESSION snappy)
+            """);
+        return filtered;
+    }
+
     // DuckDB sets so much memory aside for each line that it may meet.
     private static int LongestLine(ReadOnlySpan<byte> lines)
     {
@@ -65,7 +87,7 @@ internal static class DeltaCheckpoint
     private static void Apply(DeltaAction action, DeltaState state, List<string> sidecars)
     {
         if (action.Sidecar is { } sidecar) sidecars.Add(sidecar.Path);
-        state.Apply(action);
+        if (action.Remove is not { } tombstone || !PinTombstones.Contains(tombstone)) state.Apply(action);
     }
 
     private static async Task ReadParquetAsync(IObjectStore store, string dataset, IReadOnlyList<string> paths, DeltaState state, List<string> sidecars, CancellationToken ct)
@@ -98,7 +120,7 @@ internal static class DeltaCheckpoint
             ("protocol", json => state.Apply(new DeltaAction { Protocol = DeltaAction.Parse<DeltaProtocol>(json) })),
             ("metaData", json => state.Apply(new DeltaAction { MetaData = DeltaAction.Parse<DeltaMetadata>(json) })),
             ("txn", json => state.Apply(new DeltaAction { Txn = DeltaAction.Parse<DeltaTransaction>(json) })),
-            ("remove", json => state.Apply(new DeltaAction { Remove = DeltaAction.Parse<DeltaRemove>(json) })),
+            ("remove", json => Apply(new DeltaAction { Remove = DeltaAction.Parse<DeltaRemove>(json) }, state, sidecars)),
             ("sidecar", json => sidecars.Add(DeltaAction.Parse<DeltaSidecar>(json).Path)),
         }.Where(o => footer.Columns.Any(c => c.Name == o.Name)).ToList();
         if (others.Count > 0)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
@@ -45,7 +46,48 @@ internal sealed class DeltaLogWriter(IObjectStore store)
         var local = folder.File("checkpoint.parquet");
         await DeltaCheckpoint.WriteAsync(table, removed, local, folder, ct);
         await using var content = PortableFile.OpenRead(local);
-        await store.WriteAsync(Container, path, content, WriteCondition.None, ct);
+        // A deletion's checkpoint that arrives late must not replace a newer file.
+        if (table.IsDeleted) await TryWriteAsync(path, content, WriteCondition.IfAbsent, ct);
+        else await store.WriteAsync(Container, path, content, WriteCondition.None, ct);
+    }
+
+    /// <summary>Takes some tombstones out of a checkpoint. Returns false if the checkpoint has changed since it was listed.</summary>
+    public async Task<bool> TryFilterCheckpointAsync(ObjectInfo checkpoint, Predicate<DeltaRemove> isUnwanted, CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
+        try
+        {
+            if (await DeltaCheckpoint.CopyWithoutAsync(store, checkpoint.Path, isUnwanted, folder, ct) is not { } local) return true;
+            await using var content = PortableFile.OpenRead(local);
+            return await TryWriteAsync(checkpoint.Path, content, WriteCondition.IfMatch(checkpoint.ETag), ct) is not null;
+        }
+        catch (ObjectNotFoundException)
+        {
+            return false;
+        }
+        catch (Exception e) when (e is CorruptParquetException or JsonException or SqlException or SqlExecutionException { MayHeal: false })
+        {
+            return true; // A checkpoint that is corrupt, or in JSON, must not stop the deletion of another table.
+        }
+    }
+
+    /// <summary>Takes some tombstones out of a commit, if that is a deletion's last mark. Returns false if the mark has changed.</summary>
+    public async Task<bool> TryFilterLastMarkAsync(
+        string dataset, ObjectInfo commit, Predicate<DeltaRemove> isUnwanted, CancellationToken ct)
+    {
+        var actions = new List<DeltaAction>();
+        try
+        {
+            DeltaLog.ReadLines(dataset, commit.Path, await store.TryReadAllAsync(Container, commit.Path, ct), actions.Add);
+        }
+        catch (DeltaException)
+        {
+            return true; // Pipeline has not written a corrupt commit.
+        }
+
+        return !actions.Exists(action => TableDeletion.IsLastMark(action.MetaData))
+            || actions.RemoveAll(action => action.Remove is { } tombstone && isUnwanted(tombstone)) == 0
+            || await TryWriteAsync(commit.Path, DeltaAction.Write(actions), WriteCondition.IfMatch(commit.ETag), ct) is not null;
     }
 
     /// <summary>Names the checkpoint of a snapshot, which has so many tombstones, as the last one.</summary>
@@ -129,10 +171,15 @@ internal sealed class DeltaLogWriter(IObjectStore store)
 
     private async Task<ObjectInfo?> TryWriteAsync(string path, byte[] content, WriteCondition condition, CancellationToken ct)
     {
+        using var stream = new MemoryStream(content);
+        return await TryWriteAsync(path, stream, condition, ct);
+    }
+
+    private async Task<ObjectInfo?> TryWriteAsync(string path, Stream content, WriteCondition condition, CancellationToken ct)
+    {
         try
         {
-            using var stream = new MemoryStream(content);
-            return await store.WriteAsync(Container, path, stream, condition, ct);
+            return await store.WriteAsync(Container, path, content, condition, ct);
         }
         catch (ConditionFailedException)
         {

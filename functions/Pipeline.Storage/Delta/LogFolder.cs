@@ -16,6 +16,9 @@ internal sealed class LogFolder(string dataset, IReadOnlyList<ObjectInfo> object
     /// <summary>Those from the <see cref="Start"/> on.</summary>
     public List<(DeltaLogFile File, ObjectInfo Info)> Entries => field ??= AllEntries.FindAll(entry => entry.File.Version >= Start);
 
+    /// <summary>The number of the newest commit; null for none.</summary>
+    public long? LastCommit => AllEntries.FindLast(entry => !entry.File.IsCheckpoint).File?.Version;
+
     /// <summary>Whether all that it has is what deletions have left.</summary>
     public bool IsVacant => Start > 0 && Entries.Count == 0 && UnerasedBefore(Start - 1).Count == 0;
 

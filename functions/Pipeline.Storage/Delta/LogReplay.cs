@@ -51,6 +51,14 @@ internal sealed class LogReplay(IObjectStore store, string dataset)
             .GroupBy(file => (file.Version, file.Parts, Whole: file.Parts > 1 ? "" : file.Path))
             .Where(parts => parts.Count() == parts.Key.Parts).MaxBy(parts => parts.Key.Version)?.ToList();
         if (checkpoint is not null) await DeltaCheckpoint.ReadAsync(store, dataset, checkpoint, _state, ct);
+        // A deletion's checkpoint is for other engines. If it was written late, it may lie in a later log of the name.
+        if (checkpoint is not null && TableDeletion.IsLastMark(_state.Metadata) && log.Count > checkpoint.Count)
+        {
+            _state = new DeltaState();
+            await ApplyAsync(log.FindAll(entry => !checkpoint.Contains(entry.File)), first, ct);
+            return;
+        }
+
         _checkpoint = checkpoint?[0].Version;
         Last = _checkpoint ?? first - 1;
         _committedAt = log.FindLast(entry => entry.File.Version == Last).Info?.LastModified ?? default;

@@ -8,7 +8,8 @@ namespace Pipeline.Storage;
 /// </summary>
 /// <remarks>
 /// The log's entries are emptied, but stay until they expire, and the next table of the name continues after them. So a commit that arrives
-/// late finds its entry taken.
+/// late finds its entry taken. Other engines may have cached those entries, so the last mark removes the files that stay in the folder,
+/// and gets a checkpoint.
 /// </remarks>
 internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, TimeProvider time)
 {
@@ -25,7 +26,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     // files are therefore deleted one by one, oldest first. Doing that for all of a long log would take minutes.
     private const int OrderedDeletes = 500;
 
-    // A longer log gets a checkpoint, so that other engines need not read its empty entries, and loses those that have expired.
+    // A longer log loses the entries that have expired.
     private const int ShortLog = 100;
 
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(10);
@@ -139,10 +140,10 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     /// <param name="abandonedAt">For a takeover, the last sign of its former writer. Blobs that were copied after it stay too.</param>
     public async Task RemoveAsync(DeltaSnapshot marked, CancellationToken ct, DateTimeOffset? abandonedAt = null)
     {
-        if (await RemoveFilesAsync(marked, abandonedAt, ct) is not { } held) return;
+        if (await RemoveFilesAsync(marked, abandonedAt, ct) is not ({ } held, var tombstones)) return;
         // The name's policy may be gone, and a write in the statement's flow would give it one again.
         DataFlow.Leave();
-        await (RemovesLogOf(held) ? RemoveLogAsync(held, ct) : EmptyLogAsync(held, ct));
+        await (RemovesLogOf(held) ? RemoveLogAsync(held, ct) : EmptyLogAsync(held, tombstones, ct));
         _log.Purge(held.Dataset);
     }
 
@@ -152,8 +153,8 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         if (await RelationProbe.ReadAsync(store, dataset, ct) is not { LogStart: > 0 and var start } probe) return;
         if (minAge is not null)
         {
-            var last = await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, start - 1), ct);
-            if (time.GetUtcNow() - last?.LastModified < minAge) return;
+            var marker = await store.FindAsync(DatasetFolders.Container, DeltaPath.StartMarker(dataset, start), ct);
+            if (marker is null || time.GetUtcNow() - marker.LastModified < minAge) return;
             // A mark would hide a plain folder for a moment.
             if (probe.HasObjects && (await listing.ReadFolderAsync(dataset, null, ct)).Count > 0) return;
         }
@@ -185,18 +186,19 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     private static DeletionScope ScopeOf(DeltaSnapshot marked) =>
         Enum.TryParse<DeletionScope>(marked.Metadata.Configuration[TableRules.Deleted], out var scope) ? scope : DeletionScope.Folder;
 
-    // This and the following return the latest mark, or null if another writer has taken over.
-    private async Task<DeltaSnapshot?> RemoveFilesAsync(DeltaSnapshot marked, DateTimeOffset? abandonedAt, CancellationToken ct)
+    // Returns the latest mark, which is null if another writer has taken over, and the tombstones of the pinned files.
+    private async Task<(DeltaSnapshot? Mark, List<DeltaRemove> Tombstones)> RemoveFilesAsync(
+        DeltaSnapshot marked, DateTimeOffset? abandonedAt, CancellationToken ct)
     {
         var (dataset, scope) = (marked.Dataset, ScopeOf(marked));
-        if (scope == DeletionScope.Entries) return marked;
+        if (scope == DeletionScope.Entries) return (marked, await PinTombstones.ListAsync(store, dataset, ct));
         if (scope is DeletionScope.Folder or DeletionScope.Renamed && !RemovesLogOf(marked))
             await new ViewIndex(store).RemoveViewAsync(dataset, ct);
         var known = marked.LoggedObjects();
         var pins = CopyPins.Of(store);
-        var (listed, links) = (pins.ListOwnAsync(dataset, null, ct), pins.LinksOfAsync(dataset, ct));
+        var (listed, links) = (pins.ListFolderAsync(dataset, null, ct), pins.LinksOfAsync(dataset, ct));
         await Task.WhenAll(listed, links);
-        var all = (await listed).FindAll(file => !DeltaPath.IsInLogFolder(file.Path));
+        var all = (await listed).Own.FindAll(file => !DeltaPath.IsInLogFolder(file.Path));
         var orphans = all.Where(listing.Upkeep.IsAbandoned).Select(file => file.Path).ToList();
         var fresh = all.Select(file => file.Path).Where(DatasetFolders.IsTableFile).Except(known).Except(orphans);
         var copied = all.Where(file => file.LastModified > abandonedAt).Select(file => file.Path)
@@ -209,8 +211,8 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         if (scope == DeletionScope.Copy)
             gone = gone.Intersect(WithOrigins(known).Concat(TableCopy.Settings.Select(setting => $"{dataset}/{setting}")));
         var files = all.IntersectBy(gone.Concat(InheritedPolicy.UnusedAmong(all.ExceptBy(gone, file => file.Path))), file => file.Path);
-        if (await ForEachAsync(marked, await links, link => _log.Copies.ReleaseAsync(link, ct), ct) is not { } held) return null;
-        return await ForEachAsync(held, files, DeleteAsync, ct);
+        if (await ForEachAsync(marked, await links, link => _log.Copies.ReleaseAsync(link, ct), ct) is not { } held) return (null, []);
+        return (await ForEachAsync(held, files, DeleteAsync, ct), PinTombstones.Of(dataset, (await listed).Pins));
 
         // The next dataset may have its settings, or a copied blob, under the same path.
         Task DeleteAsync(ObjectInfo file) => DatasetFolders.IsTableFile(file.Path)
@@ -237,28 +239,35 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     }
 
     // All of it concerns what precedes the last mark, so it needs no renewal, and does no harm if it is late.
-    private async Task EmptyLogAsync(DeltaSnapshot marked, CancellationToken ct)
+    private async Task EmptyLogAsync(DeltaSnapshot marked, List<DeltaRemove> tombstones, CancellationToken ct)
     {
         var dataset = marked.Dataset;
-        var last = IsLastMark(marked.Metadata) ? marked : await MarkAsync(dataset, marked, DeletionScope.Entries, ct);
+        var last = IsLastMark(marked.Metadata) && tombstones.Count == 0 ? marked : await MarkLastAsync(marked, tombstones, ct);
         if (last is null || await EmptyEntriesAsync(last, ct) is not { } log) return;
 
+        // The checkpoint precedes the start marker, so whoever finds the next table also finds the checkpoint.
+        var checkpoint = DeltaPath.Checkpoint(dataset, last.Entry);
+        await _log.Writer.WriteCheckpointAsync(checkpoint, last, tombstones, ct);
+        await new PinTombstoneEraser(store, _log).RecheckAsync(dataset, tombstones, ct);
         var commits = log.AllEntries.Where(entry => !entry.File.IsCheckpoint).Select(entry => entry.Info).ToList();
-        if (commits.Count > ShortLog || commits.Count <= last.Entry)
-            await _log.Writer.WriteCheckpointAsync(DeltaPath.Checkpoint(dataset, last.Entry), last, [], ct);
         var expired = commits.SkipLast(ShortLog).TakeWhile(entry => time.GetUtcNow() - entry.LastModified > listing.Upkeep.EntryRetention);
-        var isMarker = log.Objects.Except(commits).Concat(expired).Select(file => file.Path)
+        var isMarker = log.Objects.Except(commits).Concat(expired).Select(file => file.Path).Except([checkpoint])
             .ToLookup(path => path.StartsWith(DeltaPath.StartMarkers(dataset), StringComparison.Ordinal));
         await Concurrent.ForEachAsync(isMarker[false], path => _log.Writer.DeleteAsync(path, ct), ct);
         await _log.Writer.MarkStartAsync(dataset, last.Entry + 1, ct);
         await Concurrent.ForEachAsync(isMarker[true], path => _log.Writer.DeleteAsync(path, ct), ct);
     }
 
+    // The metadata comes last, so that it also clears these tombstones from Pipeline's snapshot.
+    private Task<DeltaSnapshot?> MarkLastAsync(DeltaSnapshot marked, List<DeltaRemove> tombstones, CancellationToken ct) =>
+        _log.TryCommitAsync(marked.Dataset, marked, "DELETE",
+            [.. tombstones.Select(file => new DeltaAction { Remove = file }), .. ActionsAfter(marked, DeletionScope.Entries)], ct);
+
     // Returns the listing; null if another writer has taken over.
     private async Task<LogFolder?> EmptyEntriesAsync(DeltaSnapshot last, CancellationToken ct)
     {
-        while (await DeltaLogListing.AllAsync(store, last.Dataset, ct) is { Entries: [.., var newest] } log
-            && newest.File.Version == last.Entry)
+        while (await DeltaLogListing.AllAsync(store, last.Dataset, ct) is var log
+            && log.LastCommit == last.Entry && log.Start <= last.Entry)
         {
             var emptied = await Concurrent.SelectAsync(log.UnerasedBefore(last.Entry), entry => _log.Writer.TryEmptyAsync(entry, ct), ct);
             if (!emptied.Contains(false)) return log;
