@@ -153,7 +153,8 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     // False where the table was deleted meanwhile: a checkpoint would bring it back.
     private async Task<bool> WriteAsync(DeltaSnapshot table, IEnumerable<DeltaRemove> known, CancellationToken ct)
     {
-        var removed = known.ToList();
+        var pinned = await PinTombstonesOfAsync(table, ct);
+        var removed = known.Concat(pinned).ToList();
         var path = DeltaPath.Checkpoint(table.Dataset, table.Entry);
         await log.Writer.WriteCheckpointAsync(path, table, removed, ct);
         if (!await log.HasAsync(table, ct))
@@ -162,8 +163,18 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
             return false;
         }
 
+        await new PinTombstoneEraser(store, log).RecheckAsync(table.Dataset, pinned, ct);
         await log.Writer.WriteHintAsync(table, removed.Count, ct);
         return true;
+    }
+
+    // Without these tombstones, another engine's VACUUM takes the files of the name's dropped tables for orphans.
+    private async Task<List<DeltaRemove>> PinTombstonesOfAsync(DeltaSnapshot table, CancellationToken ct)
+    {
+        if (table.Layout.FirstEntry == 0) return [];
+        var own = table.LoggedObjects();
+        var tombstones = await PinTombstones.ListAsync(store, table.Dataset, ct);
+        return tombstones.FindAll(file => !own.Contains(DeltaPath.ToObject(table.Dataset, file.Path)));
     }
 
     // What is older than the last checkpoint before the retention is needed by no version that can be read. Checkpoints after it only save time.

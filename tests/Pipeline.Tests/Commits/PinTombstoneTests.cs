@@ -78,6 +78,20 @@ public sealed class PinTombstoneTests(SharedCluster shared) : IClassFixture<Shar
         Assert.Equal("1 2 3", await _sql.RunAsync($"drop table {table}", $"undrop table {table}", $"from {table}"));
     }
 
+    [Fact]
+    public async Task Checkpoint_OfTheNextTable_HasTheTombstones_WhichAreNotItsHistory()
+    {
+        await _sql.RunAsync("create table reused as select 1 n", "drop table reused", "create table reused as select 2 n");
+        var dropped = (await TombstonesAsync("reused"))[DeltaPath.Commit("reused", 2)].Single();
+
+        await CheckpointAsync("reused");
+
+        Assert.Equal([dropped], (await TombstonesAsync("reused"))[DeltaPath.Checkpoint("reused", 3)]);
+        Assert.Empty((await _cluster.AnyHost().Get<DatasetCatalog>().Log.FindAsync("reused", default))!.Removed);
+        await _cluster.AnyHost().Get<TableCommitter>().RecycleBin.PurgeAsync("reused", default);
+        Assert.DoesNotContain($"reused/{dropped}", _cluster.Storage.Paths(DatasetFolders.Container));
+    }
+
     private Task<string> CreatePartitionedAsync(string table) =>
         _sql.RunAsync($"create table {table} partitioned by (who) as from (values ('{table}-ann', 1), ('bob', 2)) t(who, n)");
 
