@@ -18,10 +18,10 @@ internal sealed class DeltaEngines(Process python) : IDisposable
     public static IReadOnlyList<string> Names { get; } = ["delta-rs", "polars"];
 
     /// <summary>Starts them; skips the test if they are not installed.</summary>
-    public static async Task<DeltaEngines> StartAsync()
+    public static async Task<DeltaEngines> StartAsync(string script = "engines.py", string? interpreter = null, string missing = Missing)
     {
-        var script = Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Interop", "engines.py");
-        var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("PIPELINE_TEST_PYTHON") ?? "python3", [script])
+        var path = Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Interop", script);
+        var start = new ProcessStartInfo(interpreter ?? Environment.GetEnvironmentVariable("PIPELINE_TEST_PYTHON") ?? "python3", [path])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -33,10 +33,10 @@ internal sealed class DeltaEngines(Process python) : IDisposable
         }
         catch (Win32Exception e)
         {
-            Requires.That(false, $"{Missing} {e.Message}");
+            Requires.That(false, $"{missing} {e.Message}");
         }
 
-        Requires.That(await python!.StandardOutput.ReadLineAsync().WaitAsync(s_timeout) == "ready", Missing);
+        Requires.That(await python!.StandardOutput.ReadLineAsync().WaitAsync(s_timeout) == "ready", missing);
         return new DeltaEngines(python);
     }
 
@@ -48,12 +48,19 @@ internal sealed class DeltaEngines(Process python) : IDisposable
     public Task MergeAsync(string table, string file, string on, IEnumerable<object> clauses) =>
         RunAsync("delta-rs merge", new { action = "delta-rs merge", table, file, on, clauses });
 
-    private async Task RunAsync(string action, object request)
+    /// <summary>Sends a request that must succeed.</summary>
+    public async Task RunAsync(string action, object request)
+    {
+        var result = await AskAsync(request);
+        Assert.True(result == "ok", $"{action}: {result}");
+    }
+
+    /// <summary>Sends a request, and returns the script's response.</summary>
+    public async Task<string?> AskAsync(object request)
     {
         await python.StandardInput.WriteLineAsync(JsonSerializer.Serialize(request));
         await python.StandardInput.FlushAsync();
-        var result = await python.StandardOutput.ReadLineAsync().WaitAsync(s_timeout);
-        Assert.True(result == "ok", $"{action}: {result}");
+        return await python.StandardOutput.ReadLineAsync().WaitAsync(s_timeout);
     }
 
     public void Dispose()
