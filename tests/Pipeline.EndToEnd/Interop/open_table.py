@@ -6,14 +6,15 @@ from urllib.parse import unquote
 
 from deltalake import DeltaTable
 
-table = None
+tables: list[DeltaTable] = []
 
 
-def run(action, name=None, options=None):
-    global table
+def run(action: str, name: str | None = None, options: dict[str, str] | None = None) -> str:
     if action == "open":
-        table = DeltaTable(f"abfs://datasets/{name}", storage_options=options)
-    elif action == "update":
+        tables.append(DeltaTable(f"abfs://datasets/{name}", storage_options=options))
+        return "ok"
+    table = tables[-1]
+    if action == "update":
         table.update_incremental()
     elif action == "compact":
         table.optimize.compact()

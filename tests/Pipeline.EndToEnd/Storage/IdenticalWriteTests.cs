@@ -10,7 +10,7 @@ using Pipeline.Uploads;
 
 namespace Pipeline.EndToEnd.Storage;
 
-/// <summary>Two writers of a blob that is named by its content, of which the second finishes while the first has staged its blocks.</summary>
+/// <summary>Two writers of a blob that is named by its content. The second finishes after the first has staged its blocks.</summary>
 public sealed class IdenticalWriteTests(AzuriteFixture fixture) : IClassFixture<AzuriteFixture>
 {
     private readonly byte[] _content = RandomNumberGenerator.GetBytes(1_000);
@@ -36,7 +36,8 @@ public sealed class IdenticalWriteTests(AzuriteFixture fixture) : IClassFixture<
     [SkippableFact]
     public async Task Part_OfTwoUploads_IsAcceptedFromBoth()
     {
-        await RaceAsync(writer => new FileParts(writer).WriteAsync("parts", Sha256, 0, new CountingStream(new MemoryStream(_content)), default));
+        await RaceAsync(writer =>
+            new FileParts(writer).WriteAsync("parts", Sha256, 0, new CountingStream(new MemoryStream(_content)), default));
 
         Assert.Equal(_content.Length, await new FileParts(await ConnectAsync()).LengthAsync("parts", Sha256, default));
     }

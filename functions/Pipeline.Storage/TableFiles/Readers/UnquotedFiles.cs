@@ -9,7 +9,7 @@ internal static class UnquotedFiles
     /// <summary>The note for such a file.</summary>
     public const string Note = "Quotes are read as a part of the values, also at the start of a value, as the file does not use quoting.";
 
-    /// <summary>Whether each line of a file has the table's number of values without quoting, and nothing shows a writer that quotes.</summary>
+    /// <summary>Whether each line has the table's number of values without quoting, and nothing shows a writer that quotes.</summary>
     /// <param name="text">The whole file.</param>
     /// <param name="dialect">The dialect under which its quotes are wrong.</param>
     /// <param name="ct">Stops the work.</param>
