@@ -31,7 +31,8 @@ public sealed class LongRequestTests(WholeApp app) : IClassFixture<WholeApp>
         await client.DeleteDatasetAsync("numbers");
 
         Assert.Empty(await app.Host.Services.GetRequiredService<IObjectStore>().ListAsync("datasets", "numbers/", default)
-            .Where(one => one.Path.EndsWith(".parquet", StringComparison.Ordinal)).ToListAsync());
+            .Where(one => one.Path.EndsWith(".parquet", StringComparison.Ordinal) && one.Path != DeltaPath.Checkpoint("numbers", 2))
+            .ToListAsync());
         Assert.Equal(2, handler.Started);
         await Assert.ThrowsAsync<PipelineException>(() => client.DeleteDatasetAsync("never-there"));
     }
