@@ -54,6 +54,7 @@ internal sealed class LogReplay(IObjectStore store, string dataset)
         // A deletion's checkpoint is for other engines. If it was written late, it may lie in a later log of the name.
         if (checkpoint is not null && TableDeletion.IsLastMark(_state.Metadata) && log.Count > checkpoint.Count)
         {
+            Nesting.EnsureStack();
             _state = new DeltaState();
             await ApplyAsync(log.FindAll(entry => !checkpoint.Contains(entry.File)), first, ct);
             return;
