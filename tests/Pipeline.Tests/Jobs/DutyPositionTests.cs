@@ -134,10 +134,18 @@ public sealed class DutyPositionTests
         _settings["WEBSITE_SITE_NAME"] = isOnAzure ? "app" : null;
         await MakeDueAsync("slow");
         var step = new TaskCompletionSource();
-        var maintenance = Instance([new MaintenanceDuty("slow", "slow", (_, _, _, _) => step.Task)], null);
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var slow = new MaintenanceDuty("slow", "slow", (_, _, _, _) =>
+        {
+            started.SetResult();
+            return step.Task;
+        });
+        var maintenance = Instance([slow], null);
         await using var app = new ServiceCollection().AddSingleton(maintenance).BuildServiceProvider();
         var tasks = new MinuteTasks(app, _settings, _time, NullLogger<MinuteTasks>.Instance);
         var invocation = tasks.RunAsync(new TimerInfo(), _client, default);
+        // No duty starts once the time of its tick is over.
+        await started.Task;
 
         // Without the test's synchronization context, the timers' continuations run within this call.
         await Task.Run(() => _time.Advance(TimeSpan.FromMinutes(3)));
