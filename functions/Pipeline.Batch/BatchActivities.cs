@@ -32,7 +32,8 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     internal Task<(BatchShape Shape, FirstAttempt? First)> PlanAsync(JobRun run, bool mayCommit, CancellationToken cancellationToken) =>
         JobTask.ObserveAsync(run.JobId, "plan", async report =>
         {
-            var planned = await new PlanTask(specs, planner, plans, runner, time).RunAsync(run, mayCommit, cancellationToken);
+            var planned = await new PlanTask(specs, planner, plans, runner.PublisherOf(run), runner.Sessions, time)
+                .RunAsync(run, mayCommit, cancellationToken);
             if (planned.Shape.Error is { } error)
                 report(error);
             return planned;
@@ -104,7 +105,6 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         JobRun run, Func<BatchPlan, IEnumerable<int>> laidOut, Func<BatchPlan, CancellationToken, Task<T>> work, string name,
         Func<JobError, T> failed, CancellationToken cancellationToken, bool sharesLooks = false, bool readsOutline = false)
     {
-        run.EnterTransaction();
         var plan = await (readsOutline
             ? new PlanOutline(plans).ReadAsync(run, cancellationToken) : plans.ReadAsync<BatchPlan>(run, cancellationToken));
         plan = await layouts.ApplyAsync(plan, run, laidOut(plan), cancellationToken);

@@ -59,7 +59,8 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
     async Task<TransactionMode> ITransactionalJobKind.PrepareAsync(
         JobSpec spec, TransactionRecord record, string? control, CancellationToken ct)
     {
-        var (read, publisher) = (spec.Once(BatchSpec.Read), planner.Publisher);
+        var transaction = spec.Catalog!.Transaction!;
+        var (read, publisher) = (spec.Once(BatchSpec.Read), planner.Publisher.In(transaction));
         var statement = TransactionHandler.Parse(control ?? "");
         try
         {
@@ -70,7 +71,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
             record = await publisher.Tables.Transactions.RebaseAsync(record, ct);
             if (record.LocksReads || statement is TransactionStatement.LockTables)
                 record = await new StagingRules(publisher, record).LockReadsAsync(publisher.Datasets.Relations, read, ct);
-            TransactionScope.Current?.Keep(await new StagingRules(publisher, record).LockAsync(read, ct));
+            transaction.Cache(await new StagingRules(publisher, record).LockAsync(read, ct));
             // A new temporary table is staged too, so that a restart can create it again.
             return read.Handler.TransactionMode;
         }

@@ -63,9 +63,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         if (jobId is null && spec.Handler.WhyOperator(spec) is { } reason) await Operators.EnsureAsync(reason, cancellationToken);
         if (spec.IsErased)
             throw new SpecException("/query", "An erasure has removed the values from this SQL, so it cannot run. Submit a new job.");
-        var lowering = new QueryLowering(catalog, publisher.Tables, queries, Reader, jobId is not null)
+        var lowering = new QueryLowering(catalog, publisher.Tables.In(catalog.Transaction), queries, Reader, jobId is not null)
         {
-            Catalog = Catalog,
+            Catalog = Catalog is null ? null : new(() => Catalog.Value.In(catalog.Transaction)),
             Streams = publisher.Streams,
             Schedules = publisher.Schedules,
         };
@@ -110,7 +110,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         IReadOnlyList<ColumnSchema>? columns = query is null || lacksModel ? null : score?.ApplyTo(query.Result) ?? query.Result;
         var apply = query is null ? null : PlanApply(spec.Apply, query.Result, faults);
         if (spec.Apply is not null) columns = apply?.Columns;
-        await JobTarget.Of(lowered).CheckAsync(publisher, new TargetCheck(columns, jobId, spec.Checks, open, faults), cancellationToken);
+        var check = new TargetCheck(columns, jobId, spec.Checks, open, faults);
+        await JobTarget.Of(lowered).CheckAsync(publisher.In(job.Relations.Transaction), check, cancellationToken);
         if (faults.Count > 0)
             throw new SpecException([.. faults.Select(spec.Place).Select(InStatement)]);
         var reads = tables.Select(table => table.Incremental).OfType<IncrementalRead>().ToList();
@@ -303,7 +304,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     {
         if (dataset.Checkpoint is not null) return await IncrementalTables.OpenAsync(catalog, spec, name, dataset, ct);
         if (Catalog is null || !InformationSchema.Contains(dataset.Name)) return await OpenTable.OpenAsync(catalog, dataset, name, ct);
-        return OpenTable.OfView(catalog, dataset.Name, name, await InformationSchema.DefineAsync(dataset.Name, Catalog.Value, ct));
+        var definition = await InformationSchema.DefineAsync(dataset.Name, Catalog.Value.In(catalog.Transaction), ct);
+        return OpenTable.OfView(catalog, dataset.Name, name, definition);
     }
 
     // Splitting pays when there is something to share; otherwise its steps only cost time. Null: not worth it.

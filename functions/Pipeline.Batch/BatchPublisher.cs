@@ -43,6 +43,19 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     /// <summary>Runs the checks of outputs.</summary>
     internal OutputChecks Checks => field ??= new OutputChecks(datasets, tables, inputs, time);
 
+    /// <summary>The publisher of a transaction's statement.</summary>
+    internal BatchPublisher In(OpenTransaction? transaction)
+    {
+        if (transaction == datasets.Transaction) return this;
+        var committer = tables.In(transaction);
+        return new(store, committer.Datasets, committer.Datasets.Listing, committer, inputs, outputs, partitioned, footers, time)
+        {
+            Streams = Streams,
+            Schedules = Schedules,
+            CompactionOptions = CompactionOptions,
+        };
+    }
+
     /// <summary>Whether a job may write its output; checked before it starts, and again when it commits.</summary>
     /// <param name="output">What the spec says.</param>
     /// <param name="columns">The result's columns; null where they are not known.</param>
@@ -82,7 +95,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
 
         CommitTracker.MarkCommitted();
         await target.AfterCommitAsync(this, cancellationToken);
-        await SuccessMarkers.WriteAsync(store, output.Dataset, cancellationToken);
+        await tables.NotifyAsync(output.Dataset, cancellationToken);
     }
 
     /// <summary>Commits files that are in a table's folder, unless the run has done that. Returns the latest version.</summary>

@@ -21,8 +21,9 @@ public sealed record JobRun(string JobId, string Run, DateTime? StartedAt = null
     /// <summary>The folder, in the container of jobs, of what the run keeps between its tasks.</summary>
     internal string Folder => JobFiles.Work(JobId, Run);
 
-    /// <summary>Runs in the job's transaction until the calling asynchronous method ends.</summary>
-    internal void EnterTransaction() => TransactionScope.EnterJob(JobId, Transaction ?? JobTransaction.OfReleasedJob(JobId));
+    /// <summary>The job's transaction, for one of its tasks; null for none.</summary>
+    internal OpenTransaction? OpenTransaction() =>
+        (Transaction ?? JobTransaction.OfReleasedJob(JobId)) is { } own ? Storage.OpenTransaction.ForJob(JobId, own) : null;
 }
 
 /// <summary>Names the last run of a job in a blob, so that what it leaves is found without looking through all that the job keeps.</summary>

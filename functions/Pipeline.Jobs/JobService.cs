@@ -165,9 +165,13 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>Tells how a job would run.</summary>
     /// <exception cref="SpecException">The spec is not valid.</exception>
     /// <exception cref="DataPolicyException">A rule forbids what it does with data.</exception>
-    public async Task<JobPlan> PlanAsync(ReadOnlyMemory<byte> json, CancellationToken cancellationToken)
+    public async Task<JobPlan> PlanAsync(ReadOnlyMemory<byte> json, CancellationToken cancellationToken) =>
+        await PlanAsync(Read(json), cancellationToken);
+
+    /// <summary>Plans a spec that has been read, over the catalog that the spec has.</summary>
+    internal async Task<JobPlan> PlanAsync((JobSpec, ReadOnlyMemory<byte>) sent, CancellationToken cancellationToken)
     {
-        var (spec, _) = await ExpandAsync(Read(json), cancellationToken);
+        var (spec, _) = await ExpandAsync(sent, cancellationToken);
         return await AdmissionOf(spec).PlanAsync(cancellationToken);
     }
 

@@ -31,7 +31,7 @@ internal static class EmptyFolders
             var segments = path.Split('/');
             var dataset = segments[0];
             return segments is [_, TransactionRecord.Folder or CopyLink.Folder or DatasetFolders.Parts, ..]
-                || RecycleBin.Contains(dataset) || SchemaNames.IsTemporary(dataset)
+                || DroppedNames.Contains(dataset) || SchemaNames.IsTemporary(dataset)
                 || (empty.Contains(dataset) && empty.Contains($"{dataset}/{DeltaPath.Log}"));
         }
     }

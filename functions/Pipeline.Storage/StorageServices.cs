@@ -30,7 +30,7 @@ public static class StorageServices
         {
             var listing = ActivatorUtilities.CreateInstance<DatasetListing>(provider);
             var footers = provider.GetRequiredService<FooterReader>();
-            listing.Log.OnPurge = dataset => footers.EvictBelow($"{dataset}/");
+            listing.Log.Cache.OnPurge = dataset => footers.EvictBelow($"{dataset}/");
             return listing;
         });
         services.TryAddSingleton(provider => new PseudonymKeys(provider.GetRequiredService<IObjectStore>(), configuration, provider.GetRequiredService<TimeProvider>()));

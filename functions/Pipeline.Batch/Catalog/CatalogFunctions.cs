@@ -26,11 +26,11 @@ public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries quer
         if (session is not null && !SqlSession.IsId(session))
             throw new SpecException("", "'session' must be 32 hex digits.", ProblemTypes.InvalidRequest);
         var id = (string?)request.Query[QueryTransaction.Field];
-        if (id is not null && !TransactionScope.IsId(id))
+        if (id is not null && !TransactionId.IsValid(id))
             throw new SpecException("", "'transaction' must be 16 hex digits.", ProblemTypes.InvalidRequest);
-        using var transaction = id is null ? null : await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken);
-        transaction?.Enter();
-        return Responses.Ok(await _catalog.ListAsync(new SqlSession(Id: session), request.Query["table"], cancellationToken));
+        var transaction = id is null ? null : await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken);
+        var reader = _catalog.In(transaction?.BeginReading());
+        return Responses.Ok(await reader.ListAsync(new SqlSession(Id: session), request.Query["table"], cancellationToken));
     }
 
     /// <summary>Lists the SQL schemas.</summary>

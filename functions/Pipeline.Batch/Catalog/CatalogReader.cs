@@ -17,6 +17,9 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
 
     public LoadHistory Loads => new(datasets.ForStatement());
 
+    /// <summary>The reader of a transaction, which sees its staged tables.</summary>
+    public CatalogReader In(OpenTransaction? transaction) => new(datasets.In(transaction), queries, jobs);
+
     public async Task<List<CatalogSchema>> SchemasAsync(CancellationToken ct)
     {
         var all = new List<CatalogSchema>();

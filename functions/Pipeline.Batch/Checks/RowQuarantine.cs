@@ -54,7 +54,7 @@ internal sealed class RowQuarantine(DatasetCatalog datasets, TableCommitter tabl
 
     private async Task EnsurePossibleAsync(CancellationToken ct)
     {
-        if (TransactionScope.IsStaging) throw Impossible("it is written in a transaction");
+        if (tables.Staging is not null) throw Impossible("it is written in a transaction");
         if (await datasets.Relations.HasPseudonymsAsync(_dataset, ct)) throw Impossible("it has pseudonymised columns");
         if (Columns.Any(column => NameScope.Same(column.Name, s_reason.Name))) throw Impossible($"it has a column '{s_reason.Name}'");
         if (await datasets.ExistsAsync(_quarantine, ct)) EnsureIsOwn(await tables.FindLogAsync(_quarantine, ct));
@@ -125,6 +125,6 @@ internal sealed class RowQuarantine(DatasetCatalog datasets, TableCommitter tabl
     {
         await using var content = PortableFile.OpenRead(local);
         var stored = await datasets.Store.CommitAsync(DatasetFolders.Container, path, content, ct);
-        return TableCommitter.Describe(dataset, stored, await datasets.Footers.ReadAsync(stored, ct), []);
+        return DeltaFiles.Describe(dataset, stored, await datasets.Footers.ReadAsync(stored, ct), []);
     }
 }

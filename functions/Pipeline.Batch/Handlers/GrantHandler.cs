@@ -30,7 +30,8 @@ internal sealed class GrantHandler(AccessStatement statement) : WriteHandler(sta
         try
         {
             var notices = await lowering.Datasets.Access.CheckAsync(_statement, ct);
-            return WithoutQuery(job, planned with { Notices = TransactionScope.IsStaging ? null : notices }); // The COMMIT has them.
+            // The COMMIT has the notices of a staged statement.
+            return WithoutQuery(job, planned with { Notices = lowering.Datasets.Log.Committer is StagingCommitter ? null : notices });
         }
         catch (DatasetNotFoundException) when (!lowering.IsForJob)
         {
@@ -44,7 +45,7 @@ internal sealed class GrantTarget(PlannedStatement statement, AccessStatement ac
 {
     protected override async Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct)
     {
-        if (TransactionScope.IsStaging) await new StagedGrants(publisher.Datasets).AddAsync(access, ct);
+        if (publisher.Datasets.Log.Committer is StagingCommitter staging) await staging.AddGrantAsync(access, ct);
         else ReadWarnings.Add(await publisher.Datasets.Access.RunAsync(access, $"{run.JobId}~{run.Run}", ct));
         return StatementResult.Nothing;
     }

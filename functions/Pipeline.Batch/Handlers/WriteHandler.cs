@@ -86,7 +86,7 @@ internal abstract class RelationHandler(WriteStatement statement) : WriteHandler
     private string? SchemaFault(BatchSpec spec, string dataset)
     {
         if (InformationSchema.Contains(dataset)) return $"{SchemaNames.Information} is read-only.";
-        if (RecycleBin.Contains(dataset)) return "That name is reserved for dropped tables. To bring one back, write UNDROP TABLE.";
+        if (DroppedNames.Contains(dataset)) return "That name is reserved for dropped tables. To bring one back, write UNDROP TABLE.";
         var isTemporary = SchemaNames.IsTemporary(dataset);
         return _statement.IsTemporary && !isTemporary
             ? "A temporary table or view has no schema and no entry in 'tables'. Remove that."

@@ -43,23 +43,22 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     private async Task<IActionResult> RunRequestAsync(HttpRequest request, DurableTaskClient client, CancellationToken cancellationToken)
     {
         var body = await Responses.ReadBodyAsync(request, SpecJson.MaxBytesWithQuery, cancellationToken);
-        var catalog = datasets.ForStatement();
         if (QuerySpec.IsWhole(body, out var json))
         {
             QueryTrace.Current?.SetSpec(json);
-            return await RunSpecAsync(request, client, catalog, json, [], null, cancellationToken);
+            return await RunSpecAsync(request, client, datasets.ForStatement(), json, [], null, cancellationToken);
         }
 
         var input = QueryInput.Read(body);
         QueryTrace.Current?.SetSql(input.Sql, input.Parameters);
-        using var transaction = input.Transaction is { } id
+        var transaction = input.Transaction is { } id
             ? await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken) : null;
         var control = transaction is null || IsDescribe(request) ? null : TransactionHandler.Parse(input.Sql);
         if (control is TransactionStatement.LockTables locked) input = input with { Sql = locked.Query };
         if (transaction is not null && !IsDescribe(request) && await transaction.TryControlAsync(control, policy, cancellationToken))
             return Responses.Ok(new JobResult([], [], 0, []));
         if (transaction is not null && !IsDescribe(request)) await transaction.RebaseAsync(cancellationToken);
-        transaction?.Enter();
+        var catalog = datasets.In(transaction?.BeginReading()).ForStatement();
         var dialect = new DialectTranslation(
             input, new NameResolver(catalog), new CatalogReader(catalog, queries, jobs),
             sql => DescribeAsync(catalog, input with { Sql = sql, Parameters = [] }, cancellationToken));
@@ -103,7 +102,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var known = QuerySpec.TryClassify(input.Sql) switch
         {
             ShowTables => await LakeListing.ReportAsync(catalog.Store, catalog.Relations, () => TablesAsync(catalog, ct), ct),
-            ExplainStatement explain => Lines(await jobs.PlanAsync(await SpecAsync(catalog, input with { Sql = explain.Sql }, ct), ct)),
+            ExplainStatement explain => Lines(await PlanAsync(await SpecAsync(catalog, input with { Sql = explain.Sql }, ct), catalog, ct)),
             _ => null,
         };
         if (known is not null && ResultFile.FormatOf(request) is null) return Responses.Ok(known);
@@ -140,7 +139,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         // The admission of its job decides, and records the decision.
         if (isStatement && !IsDescribe(request)) return await SubmitAsync();
         var audited = Task.CompletedTask;
-        var readsOnlyCommitted = batch is { Score: null, Output: null, Sink: null } && TransactionScope.Current is null;
+        var readsOnlyCommitted = batch is { Score: null, Output: null, Sink: null } && transaction is null or { IsNew: true };
         var versions = readsOnlyCommitted ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
         if (await policy.EnsureAsync(use with { OnAuditing = write => audited = write, Versions = versions }, cancellationToken))
             DataFlow.Enter(use with { IsConfidential = true });
@@ -154,7 +153,6 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         {
             if (IsDescribe(request)) return new RowsAnswer(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
             if (transaction is not null) await transaction.LockReadsAsync(catalog.Relations, batch!, cancellationToken);
-            transaction?.Enter();
             var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
             // Health changes without a new version, so its warnings are not cached. They are looked up beside the query.
             var health = new TableHealth(catalog).WarnUserAsync(use, cancellationToken);
@@ -169,16 +167,22 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             if (client is null)
                 return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
             var (id, kind) = await (transaction is null ? StartAsync(null, null)
-                : transaction.SubmitAsync(batch!, use, () => jobs.PlanAsync(sent, cancellationToken), StartAsync, cancellationToken));
+                : transaction.SubmitAsync(batch!, use, () => PlanAsync(sent, catalog, cancellationToken), StartAsync, cancellationToken));
             QueryTrace.Current?.JobId = id;
             responder.Remember(id);
             QueryAnswer.AddHeaders(request.HttpContext.Response, notices);
             return JobsFunctions.Accepted(request, client, id, kind);
         }
 
-        Task<(string Id, string Kind)> StartAsync(string? id, JobTransaction? within) =>
-            jobs.SubmitQueryAsync(client, sent, catalog, cancellationToken, id, within);
+        Task<(string Id, string Kind)> StartAsync(string? id, JobTransaction? within)
+        {
+            var leavesTransaction = within is null && transaction is { IsNew: false };
+            return jobs.SubmitQueryAsync(client, sent, leavesTransaction ? datasets.ForStatement() : catalog, cancellationToken, id, within);
+        }
     }
+
+    private Task<JobPlan> PlanAsync(ReadOnlyMemory<byte> json, DatasetCatalog catalog, CancellationToken ct) =>
+        jobs.PlanAsync(jobs.Read(json, catalog.ForOtherStatement()), ct);
 
     // Neither rows nor an error, which may quote them, leave before the record is stored.
     private static async Task<QueryAnswer?> AfterAuditAsync(Task<QueryAnswer?> answering, Task audited)

@@ -58,7 +58,7 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
         };
         if (input is { Transaction: null, Isolation: not TransactionModes.ReadCommitted })
             reader.Fault("isolation", $"An isolation level needs the field '{QueryTransaction.Field}'.");
-        if (input.Transaction is not (null or QueryTransaction.New) && !TransactionScope.IsId(input.Transaction))
+        if (input.Transaction is not (null or QueryTransaction.New) && !TransactionId.IsValid(input.Transaction))
             reader.Fault(QueryTransaction.Field, $"Must be '{QueryTransaction.New}', or the header {QueryTransaction.Header}.");
         if (input is { TimeZone: not null, Dialect: not Postgres })
             reader.Fault("timeZone", $"A time zone needs the dialect '{Postgres}'.");

@@ -7,7 +7,7 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>The transaction that a request to the query API runs in.</summary>
-internal sealed class QueryTransaction : IDisposable
+internal sealed class QueryTransaction
 {
     /// <summary>The request's field with the transaction's id.</summary>
     public const string Field = "transaction";
@@ -21,7 +21,7 @@ internal sealed class QueryTransaction : IDisposable
     private readonly HttpContext _context;
     private readonly BatchPublisher _publisher;
     private TransactionRecord _record;
-    private TransactionScope? _scope;
+    private OpenTransaction? _open;
 
     private QueryTransaction(HttpContext context, BatchPublisher publisher, TransactionRecord record) =>
         (_context, _publisher, _record) = (context, publisher, record);
@@ -29,16 +29,19 @@ internal sealed class QueryTransaction : IDisposable
     /// <summary>Whether the transaction fails if another writer changes a table that this statement reads.</summary>
     public bool LocksReads { get => field || _record.LocksReads; set; }
 
+    private BatchPublisher Publisher => _publisher.In(_open);
+
     private Transactions Transactions => _publisher.Tables.Transactions;
 
-    private bool IsNew => _record.ETag is null;
+    /// <summary>Whether no statement has begun the transaction yet.</summary>
+    public bool IsNew => _record.ETag is null;
 
     /// <exception cref="StorageException">It has ended, or is another user's.</exception>
     public static async Task<QueryTransaction> OpenAsync(HttpContext context, string id, CancellationToken ct)
     {
         var publisher = context.RequestServices.GetRequiredService<BatchPublisher>();
         var owner = Caller.Current?.Name;
-        var record = id == New ? new TransactionRecord(TransactionScope.NewId(), owner)
+        var record = id == New ? new TransactionRecord(TransactionId.New(), owner)
             : await publisher.Tables.Transactions.FindAsync(id, owner, ct);
         return new QueryTransaction(context, publisher, record ?? throw TransactionStore.Ended());
     }
@@ -67,18 +70,20 @@ internal sealed class QueryTransaction : IDisposable
     public async Task LockReadsAsync(RelationCatalog relations, BatchSpec spec, CancellationToken ct)
     {
         if (!LocksReads) return;
-        _record = await new StagingRules(_publisher, _record).LockReadsAsync(relations, spec, ct);
+        _record = await new StagingRules(Publisher, _record).LockReadsAsync(relations, spec, ct);
+        _open?.Cache(_record);
         _context.Response.Headers[Header] = _record.Id;
     }
 
     /// <inheritdoc cref="Transactions.RebaseAsync"/>
     public async Task RebaseAsync(CancellationToken ct) => _record = await Transactions.RebaseAsync(_record, ct);
 
-    /// <summary>Lets the calling asynchronous method see the staged commits.</summary>
-    public void Enter()
+    /// <summary>The transaction for the request's catalog. The user's rights are checked against its staged tables from now on.</summary>
+    public OpenTransaction BeginReading()
     {
-        _scope?.Keep(_record);
-        _scope ??= IsNew ? null : TransactionScope.Enter(_record);
+        _open = OpenTransaction.ForReading(_record);
+        AccessContext.Current?.Transaction = _open;
+        return _open;
     }
 
     /// <summary>Submits the job of a statement.</summary>
@@ -92,18 +97,18 @@ internal sealed class QueryTransaction : IDisposable
         BatchSpec spec, DataUse use, Func<Task> check, Func<string?, JobTransaction?, Task<(string Id, string Kind)>> submit,
         CancellationToken ct)
     {
-        var mode = await new StagingRules(_publisher, _record).AdmitAsync(spec, use, check, ct);
+        var mode = await new StagingRules(Publisher, _record).AdmitAsync(spec, use, check, ct);
         if (mode == TransactionMode.Outside || (mode == TransactionMode.Reads && !LocksReads && _record is { Tables: [], Grants: [] }))
         {
-            TransactionScope.Leave();
+            AccessContext.Current?.Transaction = null;
             return await submit(null, null);
         }
 
         var stages = mode == TransactionMode.Stages;
         var id = JobId.New(_publisher.Datasets.Time.GetUtcNow());
         var begins = IsNew;
-        await LockReadsAsync(_publisher.Datasets.Relations, spec, ct);
-        await Transactions.StartJobAsync(await new StagingRules(_publisher, _record).LockAsync(spec, ct), id, ct);
+        await LockReadsAsync(Publisher.Datasets.Relations, spec, ct);
+        await Transactions.StartJobAsync(await new StagingRules(Publisher, _record).LockAsync(spec, ct), id, ct);
         try
         {
             var job = await submit(id, new JobTransaction(_record.Id, stages));
@@ -117,8 +122,6 @@ internal sealed class QueryTransaction : IDisposable
             throw;
         }
     }
-
-    public void Dispose() => _scope?.Dispose();
 
     private Task CommitAsync(IDataPolicy policy, CancellationToken ct) => AuditScope.RunAsync(async () =>
     {

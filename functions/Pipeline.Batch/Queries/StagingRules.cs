@@ -115,10 +115,10 @@ internal sealed class StagingRules(BatchPublisher publisher, TransactionRecord r
     // A table continues the log of one that has lost its name in the same transaction.
     private async Task<bool> CanTakeOverAsync(string name, CancellationToken ct) =>
         record.Find(name) is not { IsReserved: false } old || record.DefinitionOf(name) is null
-        || await IsMovableAsync(await _datasets.Log.Staged.ReadBaseAsync(old, ct), ct);
+        || await IsMovableAsync(await _datasets.Log.ReadBaseAsync(old, ct), ct);
 
     private async Task<bool> IsMovableAsync(DeltaSnapshot table, CancellationToken ct) =>
-        await publisher.Tables.Transactions.Relations.IsMovableAsync(table, ct)
+        await StagedRelations.IsMovableAsync(publisher.Store, table, ct)
         && await new TableSchedules(_datasets).FindAsync(table, ct) is null
         && await new FreshnessTargets(_datasets.Store).FindAsync(table, ct) is null;
 }

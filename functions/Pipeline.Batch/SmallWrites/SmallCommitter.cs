@@ -35,14 +35,14 @@ internal sealed class SmallCommitter(BatchPublisher publisher)
         }
 
         Task NotifyAsync() => first is null
-            ? SuccessMarkers.WriteAsync(_store, dataset, ct)
-            : SuccessMarkers.ReplaceAsync(_store, dataset, first.Marker, ct);
+            ? publisher.Tables.NotifyAsync(dataset, ct)
+            : publisher.Datasets.Log.Committer.NotifyAsync(dataset, first.Marker, ct);
     }
 
     /// <summary>Notifies the subscribers for an earlier attempt, which may have stored only the result.</summary>
     public async Task NotifyAgainAsync(BatchPlan plan, CancellationToken ct)
     {
         if (await publisher.Tables.FindLogAsync(plan.Output!.Dataset, ct) is not null)
-            await SuccessMarkers.WriteAsync(_store, plan.Output.Dataset, ct);
+            await publisher.Tables.NotifyAsync(plan.Output.Dataset, ct);
     }
 }

@@ -104,8 +104,8 @@ internal sealed class CatalogCommands(
             case { Statement.Drops: true }:
                 await DropAsync(command, id, ct);
                 return nothing;
-            case { Statement.Renames: true } when TransactionScope.IsStaging:
-                await tables.Transactions.Relations.RenameAsync(statement.Target, statement.NewName!, ct);
+            case { Statement.Renames: true } when tables.Staging is { } staging:
+                await staging.RenameAsync(statement.Target, statement.NewName!, ct);
                 return nothing;
             case { Statement.Action: CatalogAction.SetTiming }:
                 return nothing with { Version = command.Version };
@@ -133,7 +133,7 @@ internal sealed class CatalogCommands(
     }
 
     // A view has no id, so its query tells it from the next of its name, which a late attempt must leave alone.
-    private async Task<bool> IsReplacedAsync(string name, ViewDefinition planned, CancellationToken ct) => !TransactionScope.IsStaging
+    private async Task<bool> IsReplacedAsync(string name, ViewDefinition planned, CancellationToken ct) => tables.Staging is null
         && await datasets.Relations.FindOrUnreadableAsync(name, ct) is StoredDefinition stored && stored.View.Query != planned.Query;
 
     private async Task DropAsync(CatalogCommand command, string id, CancellationToken ct)
@@ -203,7 +203,7 @@ internal sealed class CatalogCommands(
         }, ct);
         // That starts the subscribers, and retries the rejected files.
         if (command.Statement.Action == CatalogAction.Truncate || command.Statement.SetsOnlyOptions())
-            await SuccessMarkers.WriteAsync(datasets.Store, name, ct);
+            await tables.NotifyAsync(name, ct);
         var rows = removed.Sum(file => (DeltaStatistics.Rows(file.Stats) ?? 0) - (file.DeletionVector?.Cardinality ?? 0));
         return new StatementResult(0, 0, rows, after?.Version);
     }

@@ -35,7 +35,7 @@ internal sealed class ChangePublisher(
             Environment.ProcessorCount, async (i, token) => done[i] ??= await WriteAsync(plan, run, rewrites.Tasks[i], i, threads, token));
         var changes = FileChanges.Sum([.. done.OfType<FileChanges>()]);
         var result = await CommitAsync(plan, run, changes, null, ct);
-        if (changes.ChangesFiles()) await SuccessMarkers.WriteAsync(store, plan.Output!.Dataset, ct);
+        if (changes.ChangesFiles()) await tables.NotifyAsync(plan.Output!.Dataset, ct);
         return result;
 
         Task ForEachAsync(int parallel, Func<int, CancellationToken, ValueTask> work) =>

@@ -31,13 +31,13 @@ internal sealed class RelationDrop(DatasetCatalog datasets, TableCommitter table
         for (var attempt = 1; attempt <= MaxCopies; attempt++)
         {
             var isRetained =
-                !TransactionScope.IsStaging && DroppedRelation.Of(await datasets.Relations.FindOrUnreadableAsync(Name, ct)) == relation;
+                tables.Staging is null && DroppedRelation.Of(await datasets.Relations.FindOrUnreadableAsync(Name, ct)) == relation;
             var (retained, warnings) = isRetained ? await tables.RecycleBin.RetainAsync(Name, ct, statement: Statement) : (null, []);
             var wasWritten = false;
-            var isDeleted = await tables.DeleteAsync(Name, table =>
+            var isDeleted = await tables.DeleteAsync(Name, state =>
             {
-                wasWritten = table?.Metadata.Id == relation.TableId && table?.Version > retained?.Version;
-                return IsMeant(table) && !wasWritten;
+                wasWritten = state.Table?.Metadata.Id == relation.TableId && state.Table?.Version > retained?.Version;
+                return IsMeant(state) && !wasWritten;
             }, ct, OnHidden, Statement);
             if (isDeleted || (!wasWritten && await WasDroppedAsync(ct)))
             {
@@ -56,10 +56,10 @@ internal sealed class RelationDrop(DatasetCatalog datasets, TableCommitter table
         };
     }
 
-    private bool IsMeant(DeltaSnapshot? table)
+    private bool IsMeant(NameState state)
     {
-        if (table is not { IsDeleted: true }) return table?.Metadata.Id == relation.TableId;
-        var isOwn = table.IsStaged || NameReservations.IsOwn(table) || TableDeletion.StatementOf(table.Metadata) == Statement;
+        if (state is not NameState.Marked marked) return state.Table?.Metadata.Id == relation.TableId;
+        var isOwn = datasets.Log.IsOwnReservation(state) || marked.Mark.Statement == Statement;
         return isOwn || Statement is null || relation.TableId is null;
     }
 
@@ -67,7 +67,7 @@ internal sealed class RelationDrop(DatasetCatalog datasets, TableCommitter table
     private async Task<bool> WasDroppedAsync(CancellationToken ct)
     {
         if (Statement is null) return true;
-        if (TransactionScope.IsStaging) return relation.TableId is null;
-        return await tables.Deletion.WasDroppedByAsync(Name, Statement, ct) ?? true;
+        if (tables.Staging is not null) return relation.TableId is null;
+        return !await tables.Deletion.ContradictsDropAsync(Name, Statement, ct);
     }
 }

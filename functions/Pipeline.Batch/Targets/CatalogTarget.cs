@@ -23,7 +23,7 @@ internal class CatalogTarget(PlannedStatement statement) : JobTarget
         var result = await RunAsync(publisher, run, ct);
         ReadWarnings.Add(await review.EndAsync(ct));
         await publisher.Timings.ApplyAsync(statement, run, ct);
-        if (!TransactionScope.IsStaging) await publisher.Timings.CleanUpAsync(statement, ct);
+        if (publisher.Tables.Staging is null) await publisher.Timings.CleanUpAsync(statement, ct);
         return result.ToSql();
     }
 

@@ -143,7 +143,7 @@ internal sealed class PartitionDeleteTarget(BatchOutputSpec output, PartitionDel
     public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         var result = await publisher.Changes.CommitAsync(plan with { OutputRead = delete.Read }, run, delete.Changes, null, ct);
-        if (delete.Changes.ChangesFiles()) await SuccessMarkers.WriteAsync(publisher.Store, Output.Dataset, ct);
+        if (delete.Changes.ChangesFiles()) await publisher.Tables.NotifyAsync(Output.Dataset, ct);
         return result.ToSql();
     }
 

@@ -13,9 +13,9 @@ internal sealed record TargetLog(string Dataset, long NextEntry)
     {
         var name = query.Spec.Output?.Dataset ?? query.Statement?.Undrop?.Name;
         if (query.Statement?.Command is { Statement.IsDefinition: false } command) name ??= command.Statement.Target;
-        if (name is null || TransactionScope.IsStaging) return null;
+        if (name is null || relations.Transaction?.Mode == TransactionMode.Stages) return null;
         return (await relations.FindOrUnreadableAsync(name, ct)).Table is { } table
-            ? new TargetLog(name, table.Entry + 1) : new TargetLog(name, (await relations.ProbeAsync(name, ct)).LogStart ?? 0);
+            ? new TargetLog(name, table.Entry + 1) : new TargetLog(name, (await relations.ProbeAsync(name, ct)).Unused?.Start ?? 0);
     }
 
     /// <summary>The <c>txnId</c> of a run's commit.</summary>

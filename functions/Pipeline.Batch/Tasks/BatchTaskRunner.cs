@@ -13,7 +13,7 @@ public sealed class BatchTaskRunner
     private readonly RuntimePruner _pruner;
     private readonly SplitBundler _bundler;
     private readonly QueryTasks _queries;
-    private readonly FinalTask _final;
+    private readonly Func<BatchPublisher, FinalTask> _final;
 
     /// <summary>Creates it.</summary>
     public BatchTaskRunner(
@@ -26,17 +26,20 @@ public sealed class BatchTaskRunner
         _bundler = new SplitBundler(inputs, layouts);
         Writer = new TaskWriter(store, inputs, scoring, shuffles, sessions);
         _queries = new QueryTasks(Writer, inputs, partitioned, sorted, divided);
-        _final = new FinalTask(store, inputs, publisher, _queries, new DriftCheck(store, scoring.Notifier));
+        _final = own => new FinalTask(store, inputs, own, _queries, new DriftCheck(store, scoring.Notifier));
     }
-
-    /// <summary>Writes to tables.</summary>
-    internal BatchPublisher Publisher => _publisher;
 
     internal TaskWriter Writer { get; }
 
     internal TaskSessions Sessions { get; }
 
-    private TableConverter Converter => field ??= new(_publisher.Datasets, _publisher.Tables);
+    /// <summary>Writes to tables for a task, in its job's transaction if there is one. The owner's rights are checked there too.</summary>
+    internal BatchPublisher PublisherOf(JobRun run)
+    {
+        var transaction = run.OpenTransaction();
+        AccessContext.Current?.Transaction = transaction;
+        return _publisher.In(transaction);
+    }
 
     /// <summary>Decides what the tasks of a stage read.</summary>
     /// <returns>How many these are.</returns>
@@ -46,14 +49,15 @@ public sealed class BatchTaskRunner
     /// <summary>The same, which may find that its shuffles need a second level first.</summary>
     internal async Task<StageLayout> DecideAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
     {
+        var publisher = PublisherOf(stage.JobRun);
         switch (plan.StageOf(stage))
         {
             case RewriteStage:
-                return new StageLayout(await _publisher.Changes.LayOutAsync(plan, stage.JobRun, cancellationToken));
+                return new StageLayout(await publisher.Changes.LayOutAsync(plan, stage.JobRun, cancellationToken));
             case SortRunsStage or CompactStage:
-                return new StageLayout(await _publisher.Optimizer.LayOutAsync(plan, stage, cancellationToken));
+                return new StageLayout(await publisher.Optimizer.LayOutAsync(plan, stage, cancellationToken));
             case ConvertStage:
-                return new StageLayout(await Converter.LayOutAsync(plan, stage.JobRun, cancellationToken));
+                return new StageLayout(await ConverterOf(publisher).LayOutAsync(plan, stage.JobRun, cancellationToken));
             case ScanStage { Block.RuntimeFilters.Count: > 0 }:
                 var tasks = await _pruner.PruneAsync(plan, stage, cancellationToken);
                 plan = await _layouts.KeepAsync(plan, stage, tasks, cancellationToken);
@@ -66,9 +70,13 @@ public sealed class BatchTaskRunner
     /// <summary>Runs a task of a stage.</summary>
     public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>
         _publisher.Datasets.Footers.Chunks.YieldToAsync(async () =>
-            await RunByStageAsync(await _layouts.Outline.WithSplitAsync(plan, task, cancellationToken), task, cancellationToken));
+            await RunByStageAsync(
+                await _layouts.Outline.WithSplitAsync(plan, task, cancellationToken), task, PublisherOf(task.JobRun), cancellationToken));
 
-    private Task<TaskReport> RunByStageAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) => WithLostAsync(
+    private static TableConverter ConverterOf(BatchPublisher publisher) => new(publisher.Datasets, publisher.Tables);
+
+    private Task<TaskReport> RunByStageAsync(
+        BatchPlan plan, BatchTaskRef task, BatchPublisher publisher, CancellationToken cancellationToken) => WithLostAsync(
         plan,
         () => plan.StageOf(task) switch
         {
@@ -79,16 +87,17 @@ public sealed class BatchTaskRunner
             TableShuffleStage stage => _queries.ShuffleTableAsync(plan, task, stage, cancellationToken),
             SortStage => _queries.SortAsync(plan, task, cancellationToken),
             ResultStage => _queries.RunFinalQueryAsync(plan, task.JobRun, cancellationToken),
-            _ => Sessions.WithMemoryAsync(plan, () => RunOutputTaskAsync(plan, task, cancellationToken), cancellationToken),
+            _ => Sessions.WithMemoryAsync(plan, () => RunOutputTaskAsync(plan, task, publisher, cancellationToken), cancellationToken),
         },
         cancellationToken);
 
-    private Task<TaskReport> RunOutputTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct) => plan.StageOf(task) switch
+    private Task<TaskReport> RunOutputTaskAsync(
+        BatchPlan plan, BatchTaskRef task, BatchPublisher publisher, CancellationToken ct) => plan.StageOf(task) switch
     {
         WriteStage => _partitioned.WriteAsync(plan, task, ct),
-        RewriteStage => _publisher.Changes.RunTaskAsync(plan, task, ct),
-        SortRunsStage or CompactStage => _publisher.Optimizer.RunTaskAsync(plan, task, ct),
-        ConvertStage => Converter.RunTaskAsync(plan, task, ct),
+        RewriteStage => publisher.Changes.RunTaskAsync(plan, task, ct),
+        SortRunsStage or CompactStage => publisher.Optimizer.RunTaskAsync(plan, task, ct),
+        ConvertStage => ConverterOf(publisher).RunTaskAsync(plan, task, ct),
         var stage => throw new NotSupportedException($"There are no tasks for a {stage.GetType().Name}."),
     };
 
@@ -98,15 +107,15 @@ public sealed class BatchTaskRunner
 
     /// <summary>Makes the result, and the dataset that the spec wants written.</summary>
     public Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>
-        _final.RunAsync(plan, run, null, cancellationToken);
+        RunFinalTaskAsync(plan, run, null, cancellationToken);
 
     /// <summary>The same in the activity that has just stored the plan.</summary>
     internal Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken cancellationToken) =>
-        _final.RunAsync(plan, run, first, cancellationToken);
+        _final(first is null ? PublisherOf(run) : _publisher.In(first.Resolved.Transaction)).RunAsync(plan, run, first, cancellationToken);
 
     /// <summary>Removes what the tasks of a job that failed have left for each other, of its result, and in its output dataset.</summary>
     public Task RemoveRemainsAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>
-        _final.RemoveRemainsAsync(plan, run, cancellationToken);
+        _final(_publisher).RemoveRemainsAsync(plan, run, cancellationToken);
 
     private async Task<TaskReport> RunBlockAsync(BatchPlan plan, BatchTaskRef task, BlockStage stage, CancellationToken ct)
     {

@@ -5,13 +5,14 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>One attempt to begin a job: it plans it, stores the plan, and returns its shape.</summary>
-internal sealed class PlanTask(JobSpecs specs, BatchPlanner planner, JobPlans plans, BatchTaskRunner runner, TimeProvider time)
+internal sealed class PlanTask(
+    JobSpecs specs, BatchPlanner planner, JobPlans plans, BatchPublisher publisher, TaskSessions sessions, TimeProvider time)
 {
     // A custom status may have 16 KB.
     private const int MaxStagesShown = 50;
 
-    private readonly IObjectStore _store = runner.Publisher.Store;
-    private readonly DatasetCatalog _catalog = planner.Datasets.ForStatement();
+    private readonly IObjectStore _store = publisher.Store;
+    private readonly DatasetCatalog _catalog = publisher.Datasets.ForStatement();
 
     private enum PlanOrigin
     {
@@ -28,7 +29,6 @@ internal sealed class PlanTask(JobSpecs specs, BatchPlanner planner, JobPlans pl
     {
         var watch = Stopwatch.StartNew();
         DataFlow.EnterJob(run.JobId);
-        run.EnterTransaction();
         var preparing = PrepareAsync(run, ct);
         run = run with { StartedAt = null };
         try
@@ -40,7 +40,7 @@ internal sealed class PlanTask(JobSpecs specs, BatchPlanner planner, JobPlans pl
                 plan = plan with { Cores = Math.Min(plan.Options.ParallelTasks, TaskSessions.Cores) };
             var planMs = watch.ElapsedMilliseconds;
             var (stored, first) = mayCommit && origin != PlanOrigin.EarlierAttempt
-                ? await new SmallWriter(runner.Publisher, plans, runner.Sessions, time)
+                ? await new SmallWriter(publisher, plans, sessions, time)
                     .StoreAsync(plan, run, _catalog.Relations, origin == PlanOrigin.Here, ct)
                 : (await plans.WriteAsync(run, plan, ct), null);
             if (PlanOutline.IsNeededFor(stored)) await new PlanOutline(plans).WriteAsync(stored, run, ct);

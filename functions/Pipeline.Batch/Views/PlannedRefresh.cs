@@ -49,7 +49,7 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
         if (stored?.Run == id) return null;
         if (stored?.Run != Previous || (stored is null && view is not null)) throw new WriteConflictException(output.Dataset);
         var state = State! with { Run = id, Version = (view?.Version ?? -1) + 1 };
-        if (TransactionScope.IsStaging) state = AsStaged(state, output.Dataset, await log.Staged.RunningAsync(ct));
+        if (log.Committer is StagingCommitter staging) state = AsStaged(state, output.Dataset, await staging.RunningAsync(ct));
         var change = new TableChange(plan.Statement!.Operation)
         {
             Added = added,

@@ -37,9 +37,9 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
         {
             await AttachPartitionAsync(name, view, ct);
         }
-        else if (TransactionScope.IsStaging)
+        else if (tables.Staging is { } staging)
         {
-            await tables.Transactions.Relations.DefineViewAsync(name, statement.Edits is [SetComment edit] ? With(view, edit) : view, ct);
+            await staging.DefineViewAsync(name, statement.Edits is [SetComment edit] ? With(view, edit) : view, ct);
         }
         else if (statement.Renames)
         {
@@ -60,7 +60,7 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
     // The definition was made from an earlier one, so it lacks a partition that another session has attached since.
     private async Task AttachPartitionAsync(string name, ViewDefinition view, CancellationToken ct)
     {
-        if (!TransactionScope.IsStaging)
+        if (tables.Staging is not { } staging)
         {
             if (!await ViewFiles.TryUpdateAsync(datasets.Store, name, Replace, ct)) throw new WriteConflictException(name);
             return;
@@ -69,7 +69,7 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
         // The COMMIT notices the changes after the staging.
         var committed = await ViewFiles.FindAsync(datasets.Store, name, ct);
         var visible = await datasets.Relations.FindAsync(name, ct) as StoredDefinition ?? throw TransactionStore.Conflict(name);
-        await tables.Transactions.Relations.DefineViewAsync(name, Replace(visible.View), ct);
+        await staging.DefineViewAsync(name, Replace(visible.View), ct);
         if (committed is not null && !await ViewFiles.HasAsync(datasets.Store, name, committed, ct)) throw TransactionStore.Conflict(name);
 
         ViewDefinition Replace(ViewDefinition stored) =>
@@ -85,13 +85,13 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
             if (await datasets.Log.FindAsync(newName, ct) is not null
                 || !await ViewFiles.TryWriteAsync(datasets.Store, newName, view, replaces: false, ct))
                 throw TableRename.Taken(newName);
-            await tables.DeleteAsync(name, table => table is null or { IsDeleted: true }, ct, CommitTracker.MarkCommitted);
+            await tables.DeleteAsync(name, state => state.Table is null, ct, CommitTracker.MarkCommitted);
             return;
         }
 
         // An earlier attempt has come further, or the view has been changed.
         if (!await ViewFiles.HasAsync(datasets.Store, newName, view, ct)) throw new WriteConflictException(name);
-        await tables.DeleteAsync(name, old => old?.IsDeleted == true, ct);
+        await tables.DeleteAsync(name, state => state is NameState.Marked, ct);
     }
 
     private static ViewDefinition With(ViewDefinition view, SetComment comment)

@@ -9,18 +9,19 @@ namespace Pipeline.Governance;
 /// The lineage for one decision, read node by node so that its cost does not depend on the number of tables. A table is closed
 /// from the commit on that gives it rows of a closed source, so only the <see cref="LineageCache"/> may keep nodes for longer.
 /// </summary>
-internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules, CancellationToken ct, AccessNodes? shared = null)
+internal sealed class AccessGraph(
+    LineageDocuments documents, DeltaLog log, AccessRules rules, CancellationToken ct, AccessNodes? shared = null)
 {
     private readonly ConcurrentDictionary<string, AccessNode> _current = shared?.Current ?? new();
     private readonly ConcurrentDictionary<SourceRef, AccessNode> _resolved = shared?.Resolved ?? new();
 
     /// <summary>The catalog, which looks up each name once.</summary>
-    public RelationCatalog Relations { get; private init; } = documents.Relations.ForStatement();
+    public RelationCatalog Relations { get; private init; } = new RelationCatalog(documents.Store, log).ForStatement();
 
     /// <summary>Whether other decisions may have read some of its nodes.</summary>
     public bool IsShared => shared is not null;
 
-    public PinnedVersions Pinned => field ??= new PinnedVersions(Relations, documents.Log, ct);
+    public PinnedVersions Pinned => field ??= new PinnedVersions(Relations, log, ct);
 
     private IReadOnlyList<AccessNode> Overrides { get; init; } = [];
 
@@ -31,7 +32,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     /// <summary>The graph under other rules, and with some nodes in place of the stored ones.</summary>
     public AccessGraph With(AccessRules other, IEnumerable<AccessNode> nodes)
     {
-        var graph = new AccessGraph(documents, other, ct) { Relations = Relations, Overrides = [.. Overrides, .. nodes] };
+        var graph = new AccessGraph(documents, log, other, ct) { Relations = Relations, Overrides = [.. Overrides, .. nodes] };
         foreach (var node in graph.Overrides) graph._current[node.Subject] = node;
         return graph;
     }
@@ -183,7 +184,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     private async Task<AccessNode> DatasetAsync(AccessNode node, string name)
     {
         if (NameScope.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)) return node;
-        if (RecycleBin.Contains(name)) return node with { IsPrivate = true, HasUnknownSources = true };
+        if (DroppedNames.Contains(name)) return node with { IsPrivate = true, HasUnknownSources = true };
         node = await Relations.FindAsync(name, ct) switch
         {
             { Table: { } table } => await TableAsync(node, table),
@@ -251,7 +252,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         foreach (var source in byVia[null].Where(source => source.Id is not null && byVia.Contains(source.Id)))
         {
             var name = Securables.Of(source.Name)!.Name;
-            var table = ObjectName.IsSegment(name) ? (await Relations.FindAsync(name, ct)).Table : await documents.Log.FindAsync(name, ct);
+            var table = ObjectName.IsSegment(name) ? (await Relations.FindAsync(name, ct)).Table : await log.FindAsync(name, ct);
             var exists = table is not null && TableLineage.IdOf(table.Metadata) == source.Id;
             if (exists || await documents.Tombstones.FindAsync(source.Name, ct) is not null) traceable.Add(source.Id);
         }

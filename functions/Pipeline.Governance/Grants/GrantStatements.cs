@@ -50,7 +50,7 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
         var user = show.To is null ? null : check.Rules.WithGroups(new Identity(await principals.ResolveAsync(show.To, check.Rules, ct)));
         var only = show.On is null ? null : await FindAsync(show.On, ct);
         // The rules do not name the owner of what has had no grant.
-        var created = user is null || only is not null ? [] : await documents.ListCreatedByAsync(user, ct);
+        var created = user is null || only is not null ? [] : await documents.ListCreatedByAsync(user, ct, datasets.Transaction);
         var shown = new List<GrantView>();
         foreach (var row in only is null ? await AllRowsAsync(created) : RowsOn(only))
         {

@@ -21,7 +21,14 @@ internal sealed class GrantedAccess(
     private static readonly Identity s_app = new("the app", IsOperator: true);
 
     // The versions that the query of a request reads. All later checks of that request are about them.
-    private readonly ConditionalWeakTable<AccessContext, string> _versions = [];
+    private static readonly ConditionalWeakTable<AccessContext, string> s_versions = [];
+
+    private OpenTransaction? Transaction { get => field ?? AccessContext.Current?.Transaction; init; }
+
+    private DeltaLog Log => documents.Log.In(Transaction);
+
+    public override DataAccess In(OpenTransaction? transaction) =>
+        transaction is null ? this : new GrantedAccess(grants, documents, principals, datasets, lineage) { Transaction = transaction };
 
     public override async Task<Identity?> IdentifyAsync(CancellationToken ct) =>
         await AccessContext.FindUserAsync(ct) is { } user ? (await grants.GetAsync(ct)).WithGroups(user) : null;
@@ -73,8 +80,8 @@ internal sealed class GrantedAccess(
         if (use.ViewSources.Count > 0) AccessContext.Current?.Admitted.Enqueue(use);
         if (AccessContext.Current is { } context)
         {
-            _versions.Remove(context);
-            if (use.Versions is { } versions) _versions.AddOrUpdate(context, versions);
+            s_versions.Remove(context);
+            if (use.Versions is { } versions) s_versions.AddOrUpdate(context, versions);
         }
 
         return use.IsAdmitted ? null
@@ -149,7 +156,7 @@ internal sealed class GrantedAccess(
     {
         var subjects = names.Where(name => !SchemaNames.IsTemporary(name)).Select(DataUse.Dataset).ToList();
         // What is staged is reviewed by its COMMIT.
-        if (subjects.Count == 0 || TransactionScope.IsStaging || await ReadAsync(ct) is not { Rules.HasGrants: true } before)
+        if (subjects.Count == 0 || Log.Committer is StagingCommitter || await ReadAsync(ct) is not { Rules.HasGrants: true } before)
             return AccessReview.None;
         var nodes = await Concurrent.SelectAsync(subjects, NodeAsync, ct);
         return new DatasetReview(before.Rules, nodes, ReadAsync, principals.Value, documents.Store);
@@ -165,7 +172,7 @@ internal sealed class GrantedAccess(
 
     public override async Task BeforeDeleteAsync(string subject, CancellationToken ct)
     {
-        var node = await new AccessGraph(documents, await grants.GetAsync(ct), ct).GetAllVersionsAsync(subject);
+        var node = await new AccessGraph(documents, Log, await grants.GetAsync(ct), ct).GetAllVersionsAsync(subject);
         // What was derived from a view names the view's sources itself.
         if (node is { IsPlainView: false, Sources.Count: > 0 }) await documents.Tombstones.AddAsync(subject, node.Sources, [], ct);
     }
@@ -318,15 +325,14 @@ internal sealed class GrantedAccess(
     private async Task<AccessRules> ReadWithStagedAsync(CancellationToken ct)
     {
         var rules = await grants.ReadAsync(ct);
-        if (TransactionScope.Current is not { } scope || await scope.FindAsync(documents.Log.Transactions, ct) is not { } record)
-            return rules;
+        if (await Log.FindTransactionAsync(ct) is not { } record) return rules;
         foreach (var table in record.Tables.Where(table => !rules.On(DataUse.Dataset(table.Name)).IsClosed))
         {
             if (record.DefinitionOf(table.Name)?.Origin is { } origin && rules.On(DataUse.Dataset(origin.Name)) is { IsClosed: true } moved)
                 rules = rules.With(DataUse.Dataset(table.Name), moved);
         }
 
-        foreach (var grant in StagedGrants.Of(record).Where(grant => grant.Job != scope.Job))
+        foreach (var grant in StagedGrants.Of(record).Where(grant => grant.Job != Transaction!.Job))
             (rules, _) = await (await StatementsAsync(rules, ct)).ApplyAsync(grant.Statement, ct);
         return rules;
     }
@@ -347,12 +353,12 @@ internal sealed class GrantedAccess(
         var rules = await grants.GetAsync(ct);
         if (rules is { HasGrants: false, Copies.Count: 0 }) return null;
         if (await AccessContext.FindUserAsync(ct) is not { IsOperator: false } user) return null;
-        return CheckFor(user, rules, ct, _versions.TryGetValue(context, out var versions) ? documents.Shared.Get(versions, rules) : null);
+        return CheckFor(user, rules, ct, s_versions.TryGetValue(context, out var versions) ? documents.Shared.Get(versions, rules) : null);
     }
 
     private AccessCheck CheckFor(Identity user, AccessRules rules, CancellationToken ct, AccessNodes? shared = null) =>
-        new(rules, new AccessGraph(documents, rules, ct, shared), user, owner => principals.Value.RefreshAsync(owner, ct));
+        new(rules, new AccessGraph(documents, Log, rules, ct, shared), user, owner => principals.Value.RefreshAsync(owner, ct));
 
     private async Task<GrantStatements> StatementsAsync(AccessRules rules, CancellationToken ct) =>
-        new(CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, rules, ct), documents, principals.Value, datasets.Value);
+        new(CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, rules, ct), documents, principals.Value, datasets.Value.In(Transaction));
 }

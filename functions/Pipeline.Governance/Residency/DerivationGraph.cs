@@ -20,7 +20,7 @@ internal sealed class DerivationGraph
         foreach (var name in datasets.Names)
         {
             Add(name, datasets.SourcesOf(name));
-            AddByName(name, datasets.PredecessorsOf(name).Where(table => !DataUse.Datasets([table]).Any(RecycleBin.Contains)));
+            AddByName(name, datasets.PredecessorsOf(name).Where(table => !DataUse.Datasets([table]).Any(DroppedNames.Contains)));
             if (datasets.LineageOf(name).IsIncomplete) _orphans.Add(name);
         }
     }

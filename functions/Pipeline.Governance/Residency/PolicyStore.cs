@@ -44,7 +44,7 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     {
         var (container, name) = Split(subject);
         var hasVacantLog = container == DatasetFolders.Container
-            && (await RelationProbe.ReadAsync(store, name, cancellationToken)).LogStart > 0;
+            && (await RelationProbe.ReadAsync(store, name, cancellationToken)).Unused is NameState.Vacant;
         var objects = hasVacantLog ? (await CopyPins.Of(store).ListOwnAsync(name, null, cancellationToken)).ToAsyncEnumerable()
             : store.ListAsync(container, $"{name}/", cancellationToken);
         await foreach (var found in objects)

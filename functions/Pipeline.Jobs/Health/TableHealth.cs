@@ -15,13 +15,13 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
     /// <summary>How long an instance relies on what it has found in Blob storage.</summary>
     public static readonly TimeSpan CachedFor = TimeSpan.FromSeconds(30);
 
-    private static readonly ConditionalWeakTable<DeltaLog, Cache> s_caches = [];
+    private static readonly ConditionalWeakTable<LogCache, Cache> s_caches = [];
 
     private readonly DatasetCatalog _datasets = catalog.ForStatement();
-    private readonly Cache _cache = usesCache ? s_caches.GetValue(catalog.Log, _ => new Cache(catalog)) : new Cache(catalog);
+    private readonly Cache _cache = usesCache ? s_caches.GetValue(catalog.Log.Cache, _ => new Cache(catalog)) : new Cache(catalog);
 
     // The reader may have no right to the sources, so the app resolves them by itself.
-    private readonly DatasetCatalog _ofApp = catalog.ForOtherStatement();
+    private readonly DatasetCatalog _ofApp = catalog.OfApp().ForStatement();
 
     /// <summary>The warnings of a query about the tables that it reads, for its user alone; null if there are none.</summary>
     public async Task<IReadOnlyList<string>?> WarnUserAsync(DataUse use, CancellationToken ct) =>
@@ -61,7 +61,6 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
     {
         if (!IsStored(name)) return [];
         if (await _datasets.Relations.FindOrUnreadableAsync(name, ct) is not StoredDefinition own) return await FindAsync(name, ct);
-        TableLocks.RunAsApp();
         var (issues, seen, open) = (new List<HealthIssue>(), new HashSet<string> { name }, new Queue<string>([name]));
         while (open.TryDequeue(out var next))
         {
@@ -124,7 +123,6 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
     private async Task<List<HealthIssue>> FindUnloadedAsync(string name, CancellationToken ct)
     {
         if (!await UnloadedList.ExistsAsync(_datasets.Store, _datasets.Relations, name, ct)) return [];
-        AccessContext.Leave();
         return await OrUnreadableAsync(name, async () =>
             await UnloadedList.SummarizeAsync(_ofApp.Store, name, ct) is { } text ? [new(name, HealthCause.UnloadedFiles, text)] : []);
     }
@@ -132,7 +130,6 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
     // A lineage lists the sources of its sources too.
     private async Task<List<HealthIssue>> FromSourcesAsync(DeltaSnapshot table, CancellationToken ct)
     {
-        TableLocks.RunAsApp();
         var inherited = await Concurrent.SelectAsync([.. SourcesOf(table)], OfSourceOnceAsync, ct);
         return [.. await OrUnreadableAsync(table.Dataset, () => FindLagAsync(table, ct)), .. inherited.SelectMany(issues => issues)];
 

@@ -59,7 +59,7 @@ internal sealed record TransactionStep(ScriptBlock Block, string? Control = null
     /// <summary>Whether a step that is to run belongs to the same transaction.</summary>
     public bool SharesTransactionWith(StepShape other) => other.ReusedJob is null && Of(other)?.Block == Block;
 
-    public string TransactionOf(string workflow) => Fingerprint.Of([workflow, SqlText.Number(Block.Number)])[..TransactionScope.IdLength];
+    public string TransactionOf(string workflow) => Fingerprint.Of([workflow, SqlText.Number(Block.Number)])[..TransactionId.Length];
 
     /// <summary>Makes a job the running statement. The first step begins the transaction.</summary>
     /// <exception cref="SpecException">The transaction has ended, or has gone on.</exception>

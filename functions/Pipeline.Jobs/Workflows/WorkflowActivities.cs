@@ -64,10 +64,12 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
                 var staged = TransactionStep.Of(plan.Shape.Steps[attempt.Step]);
                 var record = staged is null ? null : await StartAsync(staged, attempt, id, plan.Shape, token);
-                using var scope = record is null ? null : TransactionScope.Enter(record);
-                var (spec, json) = await jobs.ExpandAsync(
-                    jobs.Read(JsonSerializer.SerializeToUtf8Bytes(job, StoredJson.Options)), token, isStep: true);
+                var open = record is null ? null : OpenTransaction.ForReading(record);
+                var sent = jobs.Read(JsonSerializer.SerializeToUtf8Bytes(job, StoredJson.Options));
+                sent.Spec.Catalog = jobs.Datasets?.In(open).ForStatement();
+                var (spec, json) = await jobs.ExpandAsync(sent, token, isStep: true);
                 attempt.Owner?.ToCaller().Enter();
+                AccessContext.Current?.Transaction = open;
                 var transaction = staged is null ? null : await JoinAsync(staged, record!, id, spec, token);
                 await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
                 if (staged is not null && transaction is null)

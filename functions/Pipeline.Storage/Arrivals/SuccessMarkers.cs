@@ -19,7 +19,6 @@ internal sealed class SuccessMarkers
     /// <summary>Writes Pipeline's own marker, which starts the dataset's subscribers.</summary>
     public static async Task WriteAsync(IObjectStore store, string dataset, CancellationToken ct)
     {
-        if (TransactionScope.IsStaging) return; // Its COMMIT writes it.
         var path = PathOf(dataset);
         if (await store.FindAsync(DatasetFolders.Container, path, ct) is { } earlier && !IsOwn(earlier))
         {
@@ -38,7 +37,6 @@ internal sealed class SuccessMarkers
     /// <summary>Writes Pipeline's marker in one request, if the folder still has the one that was found.</summary>
     public static async Task ReplaceAsync(IObjectStore store, string dataset, ObjectInfo? found, CancellationToken ct)
     {
-        if (TransactionScope.IsStaging) return;
         try
         {
             if (found is null || IsOwn(found))

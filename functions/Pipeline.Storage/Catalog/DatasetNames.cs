@@ -40,7 +40,7 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
     {
         if (!ObjectName.IsSegment(name)) return false;
         var probe = await (relations?.ProbeAsync(name, ct) ?? RelationProbe.ReadAsync(store, name, ct));
-        if (probe.IsVacant) return false;
+        if (probe.IsOnlyReserved) return false;
         return probe.HasLog || probe.ViewFile is not null
             || (probe.HasObjects && await OnceAsync(name, nameof(IsTakenByFilesAsync), () => IsTakenByFilesAsync(name, ct)));
     }
@@ -78,7 +78,7 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
                 await (relations?.AwaitOrDeferAsync(withdrawing) ?? withdrawing);
             }
 
-            await Task.Delay(Random.Shared.Next(attempt * 50), ct);
+            await Backoff.JitterAsync(attempt * 50, ct);
         }
 
         throw new StorageException($"A dataset whose name differs from '{name}' only by case is being created. Choose another name.");

@@ -67,7 +67,7 @@ internal sealed class DatasetSummaries(DatasetCatalog datasets, DatasetListing l
         return nearest;
     }
 
-    private static bool IsListed(string name) => !SchemaNames.IsTemporary(name) && !RecycleBin.Contains(name);
+    private static bool IsListed(string name) => !SchemaNames.IsTemporary(name) && !DroppedNames.Contains(name);
 
     private static string SuccessMarkerOf(string name) => $"{name}/{DatasetFolders.SuccessMarker}";
 

@@ -1,7 +1,4 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -27,19 +24,19 @@ internal sealed record DroppedEntry(string Dataset, DateTimeOffset At, bool IsVi
 /// Retains dropped tables and views for UNDROP. Each is a dataset that no list shows, such as <c>pg_dropped_0123456789ab.orders</c>. So
 /// erasures, policies, new pseudonym keys and backups reach it as they reach any other. Each method may run twice.
 /// </summary>
-internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing listing, TimeProvider time)
+internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
 {
-    private const string Prefix = "pg_dropped_";
     private const string NameIsTooLong = "UNDROP cannot bring back what has a name of more than 231 bytes.";
     private const string Container = DatasetFolders.Container;
 
     private readonly IObjectStore _store = datasets.Store;
-    private readonly TableDeletion _deletion = new(datasets.Store, listing, time);
 
-    public TimeSpan Retention => listing.Upkeep.Retention;
+    // No user has rights on the bin.
+    private readonly DatasetCatalog _ofApp = datasets.OfApp();
 
-    /// <summary>Whether a dataset is a dropped one.</summary>
-    public static bool Contains(string dataset) => DroppedName().IsMatch(dataset);
+    public TimeSpan Retention => datasets.Listing.Upkeep.Retention;
+
+    private TableDeletion Deletion => new(_ofApp.Store, _ofApp.Listing, time);
 
     /// <summary>What UNDROP would not bring back of a table, as a sentence; null for nothing.</summary>
     public async Task<string?> FindLossAsync(DeltaSnapshot table, CancellationToken ct)
@@ -143,26 +140,20 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
             }
         }, ct);
 
-    private static string NameOf(string name, string version) =>
-        $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}/{version}")), 0, 6)}.{name}";
-
     private static string VersionOf(string tableId, long version, string? statement) => $"{tableId}/{version}{statement}";
 
-    private static bool HasRoomFor(string name) => ObjectName.IsSegment(NameOf(name, ""));
+    private static bool HasRoomFor(string name) => ObjectName.IsSegment(DroppedNames.Of(name, ""));
 
     private static string EntryOf(string dataset) => $"{dataset}/_dropped.json";
 
-    // No user has rights on the bin. What is written there, or from there, inherits the policy of its source.
-    private static void RunAsApp(string source, string target)
-    {
-        AccessContext.Leave();
-        DataFlow.Enter(new DataUse(DataFlow.Current?.By ?? "query", [DataUse.Dataset(source)], [DataUse.Dataset(target)]));
-    }
+    // What is written to the bin, or from there, inherits the policy of its source.
+    private static DataFlow FlowOf(string source, string target) =>
+        DataFlow.Of(new DataUse(DataFlow.Current?.By ?? "query", [DataUse.Dataset(source)], [DataUse.Dataset(target)]));
 
     private bool IsExpired(DroppedEntry entry) => time.GetUtcNow() - entry.At > Retention;
 
-    private async Task<List<string>> ListAsync(string? name, CancellationToken ct) => (await _store.ListFoldersAsync(Container, Prefix, ct))
-        .FindAll(dataset => Contains(dataset) && (name is null || NameScope.Same(SchemaNames.WithoutPrefix(dataset), name)));
+    private async Task<List<string>> ListAsync(string? name, CancellationToken ct) => (await _store.ListFoldersAsync(Container, DroppedNames.Prefix, ct))
+        .FindAll(dataset => DroppedNames.Contains(dataset) && (name is null || NameScope.Same(SchemaNames.WithoutPrefix(dataset), name)));
 
     private async Task<DroppedEntry?> ReadEntryAsync(string dataset, CancellationToken ct) =>
         await _store.FindJsonAsync<DroppedEntry>(Container, EntryOf(dataset), JsonSerializerOptions.Web, ct) is var (entry, _)
@@ -171,36 +162,35 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
     // The entry comes first, so that a copy which is interrupted expires too.
     private async Task<string> AddEntryAsync(string name, string version, string? creator, bool isView, CancellationToken ct)
     {
-        var dataset = NameOf(name, version);
+        var dataset = DroppedNames.Of(name, version);
         var owner = await datasets.Access.OwnerOfAsync(DataUse.Dataset(name), creator, ct);
         var entry = new DroppedEntry(dataset, time.GetUtcNow(), isView, owner, (await AccessContext.FindUserAsync(ct))?.Name)
         {
             Grantees = await datasets.Access.GranteesOfAsync(name, ct),
         };
-        RunAsApp(name, dataset);
         using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(entry, JsonSerializerOptions.Web));
-        await _store.WriteAsync(Container, EntryOf(dataset), json, WriteCondition.None, ct);
+        await new AppStore(_store, FlowOf(name, dataset)).WriteAsync(Container, EntryOf(dataset), json, WriteCondition.None, ct);
         return dataset;
     }
 
     private async Task CopyAsync(
         Relation source, string target, string operation, CancellationToken ct, long firstVersion = 0, IdempotencyKey? key = null)
     {
-        RunAsApp(source.Name, target);
         // The marks of earlier copies stay in a log, so each has its own.
-        var run = Contains(target) ? $"to/{target}" : source.Name;
-        var last = await datasets.Log.FindLastAsync(target, ct);
-        if (last is { IsDeleted: false })
+        var run = DroppedNames.Contains(target) ? $"to/{target}" : source.Name;
+        var copying = datasets.OfApp(FlowOf(source.Name, target));
+        var state = await copying.Log.FindStateAsync(target, ct);
+        if (state.Table is { } existing)
         {
-            if (TableCopy.IsOf(last, run)) return;
+            if (TableCopy.IsOf(existing, run)) return;
             throw TableRename.Taken(target);
         }
 
-        if (last is not null) await _deletion.FinishAsync(last, ct);
+        if (state is NameState.Marked marked) await Deletion.FinishAsync(marked, ct);
         if (source.Table is { } table)
         {
-            var deferred = Contains(target) ? table : null;
-            await new TableCopy(datasets, table, target, run)
+            var deferred = DroppedNames.Contains(target) ? table : null;
+            await new TableCopy(copying, table, target, run)
             {
                 Operation = operation,
                 FirstVersion = firstVersion,
@@ -208,7 +198,7 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
                 Key = key,
             }.CopyAsync(ct);
         }
-        else if (!await ViewFiles.TryWriteAsync(_store, target, source.View!, replaces: false, ct))
+        else if (!await ViewFiles.TryWriteAsync(copying.Store, target, source.View!, replaces: false, ct))
         {
             throw TableRename.Taken(target);
         }
@@ -216,17 +206,11 @@ internal sealed partial class RecycleBin(DatasetCatalog datasets, DatasetListing
 
     private async Task DeleteAsync(string dataset, CancellationToken ct)
     {
-        AccessContext.Leave();
-        DataFlow.Leave();
-        DeltaSnapshot? marked = null;
-        while (marked is null)
-            marked = await _deletion.MarkAsync(dataset, await datasets.Log.FindLastAsync(dataset, ct), DeletionScope.Folder, ct);
-        await _deletion.RemoveAsync(marked, ct);
+        CommitResult result;
+        do result = await Deletion.TryDeleteAsync(dataset, (await _ofApp.Log.FindStateAsync(dataset, ct)).Last, DeletionScope.Folder, ct);
+        while (result is CommitResult.Conflicted);
         // No log has the files of a copy that was interrupted.
         var rest = await _store.ListAsync(Container, $"{dataset}/", ct).Where(one => DatasetFolders.IsTableFile(one.Path)).ToListAsync(ct);
         await Concurrent.ForEachAsync(rest, file => AttemptFiles.DeleteAsync(_store, dataset, file.Path, ct), ct);
     }
-
-    [GeneratedRegex(@"\Apg_dropped_[0-9a-f]{12}\.")]
-    private static partial Regex DroppedName();
 }

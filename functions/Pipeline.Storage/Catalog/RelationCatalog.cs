@@ -18,6 +18,9 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     private bool DefersCleanup { get; init; }
 
+    /// <summary>The transaction whose staged commits this catalog sees; null for none.</summary>
+    public OpenTransaction? Transaction => log.Transaction;
+
     /// <summary>The requests that a commit has deferred.</summary>
     public Task Cleanup { get; private set; } = Task.CompletedTask;
 
@@ -62,12 +65,13 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     public async Task<StoredDefinition?> FindDefinitionAsync(string name, CancellationToken ct) =>
         (await ProbeAsync(name, ct)).ViewFile is null ? null : await FindAsync(name, ct) as StoredDefinition;
 
-    /// <summary>The latest version in a name's log, even if it says that the dataset is being deleted; null without a log.</summary>
-    public Task<DeltaSnapshot?> FindLastVersionAsync(string name, CancellationToken ct) => OnceAsync(name, nameof(DeltaLog), async () =>
+    /// <summary>What a name's log says.</summary>
+    public Task<NameState> FindStateAsync(string name, CancellationToken ct) => OnceAsync(name, nameof(NameState), async () =>
     {
-        if (await ProbeAsync(name, ct) is { HasLog: true } probe) return await log.ReadLastAsync(name, probe.Cached, ct);
+        var probe = await ProbeAsync(name, ct);
+        if (probe.Unused is null) return await log.ReadStateAsync(name, probe.Cached, ct);
         if (_guard is not null) await _guard.EnsureReadableAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(name), ct);
-        return null;
+        return probe.Unused;
     });
 
     /// <summary>The columns that a dataset pseudonymises.</summary>
@@ -150,7 +154,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     /// <summary>The folders whose names start with a prefix and can be those of relations.</summary>
     public Task<List<string>> ListNamesAsync(string prefix, CancellationToken ct) => OnceAsync(prefix, nameof(ListNamesAsync), async () =>
-        (await store.ListFoldersAsync(DatasetFolders.Container, prefix, ct)).FindAll(name => IsName(name) && !RecycleBin.Contains(name)));
+        (await store.ListFoldersAsync(DatasetFolders.Container, prefix, ct)).FindAll(name => IsName(name) && !DroppedNames.Contains(name)));
 
     /// <summary>Makes a statement resolve a name again, after it has changed that itself.</summary>
     public void Evict(string name)
@@ -168,32 +172,31 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var probe = await ProbeStoredAsync(name, ct) with { StartedAt = startedAt };
-        var effect = TransactionScope.Current is null ? StagedEffect.Changes : await log.Staged.EffectOnAsync(name, ct);
-        if (effect == StagedEffect.Changes || log.IgnoresTransactions) return probe;
+        if ((await log.FindTransactionAsync(ct))?.DefinitionOf(name)?.Effect is not { } effect) return probe;
         var staged = new ObjectInfo(DatasetFolders.Container, ViewFiles.PathOf(name), 0, "", default);
-        return probe with { ViewFile = effect == StagedEffect.CreatesView ? staged : null, IsVacant = effect == StagedEffect.Drops };
+        return probe with { ViewFile = effect == StagedEffect.CreatesView ? staged : null, IsOnlyReserved = effect == StagedEffect.Drops };
     }
 
     private async Task<RelationProbe> ProbeStoredAsync(string name, CancellationToken ct)
     {
         if (await log.ProbeAsync(name, ct) is not { } cached) return await ProbeUncachedAsync(name, ct);
-        if (!cached.Snapshot.IsDeleted && !TableLocks.IsLock(cached.Snapshot)) return RelationProbe.Of(cached);
+        if (cached.Snapshot.State is NameState.Live) return RelationProbe.Of(cached);
 
         // A view has a log while a transaction changes it.
         var view = await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
-        var isVacant = view is null && cached.Next is null && NameReservations.HolderOf(cached.Snapshot) is { } holder
+        var isOnlyReserved = view is null && cached is { Next: null, Snapshot.State: NameState.Reserved { Holder: var holder } }
             && await log.Transactions.FindAsync(holder, ct) is { State: not TransactionState.Committed };
-        return RelationProbe.Of(cached) with { ViewFile = view, IsVacant = isVacant };
+        return RelationProbe.Of(cached) with { ViewFile = view, IsOnlyReserved = isOnlyReserved };
     }
 
     private async Task<RelationProbe> ProbeUncachedAsync(string name, CancellationToken ct)
     {
         if (LakeListing.Of(name) is { } listed && !listed.Keys.Any(DeltaPath.IsInLogFolder))
-            return new RelationProbe(HasLog: false, listed.GetValueOrDefault(ViewFiles.PathOf(name)), HasObjects: true);
-        var vacant = log.VacantNames.TryGet(name, out _) ? await RelationProbe.ReadVacantAsync(store, name, ct) : null;
+            return new RelationProbe(new NameState.Free(), listed.GetValueOrDefault(ViewFiles.PathOf(name)), HasObjects: true);
+        var vacant = log.Cache.VacantNames.TryGet(name, out _) ? await RelationProbe.ReadVacantAsync(store, name, ct) : null;
         var probe = vacant ?? await RelationProbe.ReadAsync(store, name, ct);
-        if (probe.LogStart > 0) log.VacantNames.AddOrUpdate(name, true);
-        else log.VacantNames.TryRemove(name);
+        if (probe.Unused is NameState.Vacant) log.Cache.VacantNames.AddOrUpdate(name, true);
+        else log.Cache.VacantNames.TryRemove(name);
         return probe;
     }
 
@@ -201,16 +204,16 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     {
         var statement = ForStatement();
         var probe = await statement.ProbeAsync(name, ct);
-        var last = await statement.FindLastVersionAsync(name, ct);
-        if (last is { IsDeleted: false }) return Relation.Of(last);
-        if (last is { IsStaged: true })
-            return StagedViews.Of(last.Metadata) is { } staged ? new StoredDefinition(name, staged) : new MissingRelation(name);
+        var state = await statement.FindStateAsync(name, ct);
+        if (state.Table is { } live) return Relation.Of(live);
+        if (state is NameState.Reserved { Version.IsStaged: true, Mark: var mark })
+            return StagedViews.Of(mark) is { } staged ? new StoredDefinition(name, staged) : new MissingRelation(name);
         // A view that is being dropped has a log that says so, and exists until its file is gone.
         if ((probe.HasLog || probe.ViewFile is not null) && await ViewFiles.FindAsync(store, name, ct) is { } view)
             return new StoredDefinition(name, view);
         // A transaction may just have put a table in the place of a view.
         if ((probe.HasLog || probe.ViewFile is not null) && await log.FindAsync(name, ct) is { } table) return Relation.Of(table);
-        return last is null && probe.HasObjects ? new PlainFolder(name) : new MissingRelation(name);
+        return state is NameState.Unused && probe.HasObjects ? new PlainFolder(name) : new MissingRelation(name);
     }
 
     /// <summary>Whether a folder has Parquet files that count without a log.</summary>

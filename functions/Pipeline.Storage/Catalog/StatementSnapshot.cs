@@ -16,17 +16,17 @@ internal sealed class StatementSnapshot(DatasetCatalog statement)
     {
         var names = read.Where(name => ObjectName.IsSegment(name) && !ConnectedName.Is(name)).Distinct().ToList();
         var tables = names.Count > 1 ? await AlignAsync(names, ct) : [];
-        if (TransactionScope.Current is not { } scope || await scope.FindAsync(statement.Log.Transactions, ct) is not { } record) return;
+        if (await statement.Log.FindTransactionAsync(ct) is not { } record) return;
 
         // A changed table is as it was when the statement arrived, and the others may be newer.
         var changed = record.Tables
             .Where(own => tables.Count > 1 && names.Contains(own.Name) && !own.IsReserved && record.DefinitionOf(own.Name) is null)
             .Select(own => new ReadVersion(own.Name, own.Id, own.Version));
+        var committed = statement.Log.Committed;
         await Concurrent.ForEachAsync(record.Reads.UnionBy(changed, version => version.Name), async version =>
         {
-            TransactionScope.Leave();
-            var latest = await statement.Log.FindAsync(version.Name, ct);
-            await version.EnsureHoldsAsync(statement.Log, await statement.Log.Locks.WaitForReaderAsync(latest, ct), ct);
+            var latest = await committed.FindAsync(version.Name, ct);
+            await version.EnsureHoldsAsync(committed, await committed.Locks.WaitForReaderAsync(latest, ct), ct);
         }, ct);
     }
 

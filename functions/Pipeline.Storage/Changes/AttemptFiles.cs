@@ -18,7 +18,7 @@ internal sealed class AttemptFiles(IObjectStore store, FooterReader footers, str
     {
         foreach (var (file, footer, content) in _written)
         {
-            var logged = DatasetListing.ObjectOf(dataset, TableCommitter.Describe(dataset, file));
+            var logged = DatasetListing.ObjectOf(dataset, DeltaFiles.Describe(dataset, file));
             _footers.Add(logged, footer);
             if (content is not null) _footers.Chunks.Add(logged, 0, content);
         }

@@ -14,7 +14,7 @@ internal class DataFileWriter(IObjectStore store, FooterReader footers)
         string dataset, string name, string local, Dictionary<string, string?> partition, CancellationToken ct)
     {
         var (file, footer) = await StoreAsync($"{dataset}/{PartitionFolders.Of(store, dataset, partition)}{name}", local, ct);
-        return TableCommitter.Describe(dataset, file, footer, partition.Select(value => (value.Key, value.Value)));
+        return DeltaFiles.Describe(dataset, file, footer, partition.Select(value => (value.Key, value.Value)));
     }
 
     protected virtual async Task<(ObjectInfo File, ParquetFooter Footer)> StoreAsync(string path, string local, CancellationToken ct)

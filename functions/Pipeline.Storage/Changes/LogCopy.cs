@@ -31,7 +31,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     [
         new() { Protocol = table.Protocol },
         new() { MetaData = NewMetadata() },
-        .. table.Transactions.Values.Where(txn => txn.AppId != TableLocks.AppId).Select(txn => new DeltaAction { Txn = txn }),
+        .. table.Transactions.Values.Where(txn => !NameState.IsLock(txn.AppId)).Select(txn => new DeltaAction { Txn = txn }),
         .. table.Files.Values.Select(file => Moved(new DeltaAction { Add = file with { DataChange = true } })),
     ];
 
@@ -40,7 +40,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     [
         new() { MetaData = new LogLayout(History: History).RecordIn(WithHistory(created)) },
         .. table.Removed.Values.Select(file => Moved(new DeltaAction { Remove = file with { DataChange = false } })),
-        .. RemovedIn(created).Select(file => TableCommitter.Removal(file, dataChange: false, info.Timestamp!.Value)),
+        .. RemovedIn(created).Select(file => DeltaFiles.Removal(file, dataChange: false, info.Timestamp!.Value)),
     ];
 
     /// <summary>Writes the retained versions, and the one that leads from them to the table which some actions create.</summary>
@@ -64,7 +64,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
         var known = table.Files.Keys.Select(key => PathOf(key.Path)).ToHashSet();
         List<DeltaAction> changes =
         [
-            .. RemovedIn(created).Select(file => TableCommitter.Removal(file, dataChange: true, info.Timestamp!.Value)),
+            .. RemovedIn(created).Select(file => DeltaFiles.Removal(file, dataChange: true, info.Timestamp!.Value)),
             .. created.Where(action => action.Add is { } file && !known.Contains(file.Path)),
         ];
         var described = new DeltaAction { CommitInfo = changes.Count > 0 ? info with { Operation = "MERGE" } : info };

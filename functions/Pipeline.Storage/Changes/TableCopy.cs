@@ -64,19 +64,20 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     public async Task<DeltaSnapshot> CopyAsync(CancellationToken ct)
     {
         // If anybody uses the name from now on, the commit finds its entry taken. In the recycle bin, no log outlives its table.
-        var start = RecycleBin.Contains(name) ? 0 : await DeltaLogListing.StartAsync(_store, name, ct);
+        var start = DroppedNames.Contains(name) ? 0 : await DeltaLogListing.StartAsync(_store, name, ct);
         if (Key is not null) await Key.EnsureIsNewAsync(_store, datasets.Log, start, ct);
         await CopyFilesAsync(ct);
         await CopyCountersAsync(ct);
         await CopySettingsAsync(ct);
         await IndexAsync(ct);
-        var info = datasets.Log.InfoOf(table, Operation, Key?.Id) with { UserName = (await AccessContext.FindUserAsync(ct))?.Name };
+        var info = await datasets.Log.InfoOfUserAsync(table, Operation, Key?.Id, ct);
         List<DeltaAction> created = [.. Log.Latest(), MarkOf(run, table.Version)];
         var copy = await datasets.Names.CreateAsync(name, async () =>
         {
             await Log.WriteHistoryAsync(info, created, ct);
             List<DeltaAction> actions = [.. created.Where(action => action.MetaData is null), .. Log.Attach(info, created)];
-            return await datasets.Log.TryWriteAsync(name, null, info, actions, ct, start) ?? await datasets.Log.FindAsync(name, ct);
+            return await datasets.Log.Transitions.TryCommitAsync(name, null, info, actions, start, ct) is CommitResult.Committed(var own)
+                ? own : await datasets.Log.FindAsync(name, ct);
         }, ct);
         return IsOf(copy, run) ? copy : throw TableRename.Taken(name);
     }
@@ -117,7 +118,7 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     // Returns the files that it has pinned. A blob under a user's own name cannot stay: it would be read, or overwritten by the next.
     private async Task<HashSet<string>> DeferAsync(IEnumerable<DeltaAdd> files, CancellationToken ct)
     {
-        if (Deferred is null || TableDeletion.RemovesLogOf(Deferred) || !DeferredCopyStore.Defers(_store)) return [];
+        if (Deferred is null || DeletionMark.RemovesLogOf(Deferred) || !DeferredCopyStore.Defers(_store)) return [];
         var pins = CopyPins.Of(_store);
         // The table may have deferred copies itself. Their originals are pinned too, because the bytes may be at either path.
         var further =

@@ -40,7 +40,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             return earlier.Version;
         }
 
-        var id = resumed?.Id ?? PrefixOf(run) + TransactionScope.NewId()[IdempotencyKey.DigestLength..];
+        var id = resumed?.Id ?? PrefixOf(run) + TransactionId.New()[IdempotencyKey.DigestLength..];
         try
         {
             var table = await datasets.Log.FindAsync(dataset, ct);
@@ -81,14 +81,10 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     private async Task<TransactionRecord> StageAsync(
         TransactionRecord record, DeltaSnapshot table, string name, Func<DeltaSnapshot, Task> onCopied, CancellationToken ct)
     {
-        DeltaSnapshot copy;
-        using (TransactionScope.EnterStatement(record))
-        {
-            await tables.Transactions.Relations.RenameAsync(table.Dataset, name, ct, TableCopy.MarkOf(record.RunningJob!, table.Version));
-            record = await datasets.Log.Staged.RunningAsync(ct);
-            copy = await datasets.Log.FindAsync(name, ct) ?? throw Changed(table.Dataset);
-        }
-
+        var statement = tables.In(OpenTransaction.ForStatement(record));
+        await statement.Staging!.RenameAsync(table.Dataset, name, ct, TableCopy.MarkOf(record.RunningJob!, table.Version));
+        record = await statement.Staging.RunningAsync(ct);
+        var copy = await statement.FindLogAsync(name, ct) ?? throw Changed(table.Dataset);
         if (record.Find(table.Dataset)!.Id != table.Metadata.Id) throw Changed(table.Dataset);
         await onCopied(copy);
         if (await TableCopy.SettingsOfAsync(store, table.Dataset, ct) is []) return record;
@@ -103,17 +99,18 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     // An earlier attempt has published the new table. Up to version 1.4, it did that before it marked the old one.
     private async Task RemoveOldAsync(string dataset, string tableId, DeltaSnapshot copy, string run, CancellationToken ct)
     {
-        var old = await datasets.Log.FindLastAsync(dataset, ct);
+        var old = await datasets.Log.FindStateAsync(dataset, ct);
         var copied = copy.Transactions[TableCopy.AppId + run].Version;
-        if (old?.Metadata.Id == tableId
-            && !await tables.DeleteAsync(dataset, last => last?.Metadata.Id == tableId && last.Version == copied, ct))
+        if (old.Table?.Metadata.Id == tableId
+            && !await tables.DeleteAsync(dataset, now => now.Table?.Metadata.Id == tableId && now.Table.Version == copied, ct))
         {
-            await tables.DeleteAsync(copy.Dataset, mine => mine?.Metadata.Id == copy.Metadata.Id && mine.Version == copied + 1, ct);
+            await tables.DeleteAsync(
+                copy.Dataset, now => now.Table?.Metadata.Id == copy.Metadata.Id && now.Table.Version == copied + 1, ct);
             throw Changed(dataset);
         }
 
         CommitTracker.MarkCommitted();
-        if (old is { IsDeleted: true } && NameReservations.HolderOf(old) is null) await tables.Deletion.FinishAsync(old, ct);
+        if (old is NameState.Deleting deleting) await tables.Deletion.FinishAsync(deleting, ct);
     }
 
     /// <summary>The error for a new name that is in use.</summary>

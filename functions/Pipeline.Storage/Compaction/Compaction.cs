@@ -159,7 +159,7 @@ internal sealed class Compaction(
     }
 
     private async Task<DeltaAdd?> DescribeAsync(string dataset, string path, DeltaAdd beside, CancellationToken ct) =>
-        await FindAsync(path, ct) is not { } file ? null : TableCommitter.Describe(
+        await FindAsync(path, ct) is not { } file ? null : DeltaFiles.Describe(
             dataset, file, await footers.ReadAsync(file, ct), beside.PartitionValues.Select(p => (p.Key, p.Value)));
 
     private Task<ObjectInfo?> FindAsync(string path, CancellationToken ct) => Store.FindAsync(DatasetFolders.Container, path, ct);

@@ -24,7 +24,7 @@ internal sealed record CopyLink(string Source, string Target, string Id)
     public const string OfLiveTables = ".copy-live-";
 
     public static string PrefixOf(string target) =>
-        $"{(RecycleBin.Contains(target) ? ".copy-dropped-" : OfLiveTables)}{IdOf(Encoding.UTF8.GetBytes(target))}-";
+        $"{(DroppedNames.Contains(target) ? ".copy-dropped-" : OfLiveTables)}{IdOf(Encoding.UTF8.GetBytes(target))}-";
 
     public static string IdOf(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content), 0, 12);
 

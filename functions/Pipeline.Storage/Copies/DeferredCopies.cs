@@ -1,14 +1,14 @@
 namespace Pipeline.Storage;
 
 /// <summary>Ends <see cref="CopyPin"/>s: by making their copies, or because their tables are gone. Each method may run twice.</summary>
-internal sealed class DeferredCopies(IObjectStore store, DeltaLog log)
+internal sealed class DeferredCopies(DeltaLog log)
 {
     private const string Container = DatasetFolders.Container;
 
     // Tools drop the table that they have swapped out right after the COMMIT.
     private static readonly TimeSpan s_delay = TimeSpan.FromMinutes(1);
 
-    private readonly CopyPins _pins = CopyPins.Of(store);
+    private readonly CopyPins _pins = CopyPins.Of(log.Store);
 
     /// <summary>The tables that were not dropped, and whose files other engines are waiting for.</summary>
     public async Task<IEnumerable<string>> ListDueAsync(DateTimeOffset now, CancellationToken ct) =>
@@ -31,13 +31,12 @@ internal sealed class DeferredCopies(IObjectStore store, DeltaLog log)
         if (paths.Count == 0) return;
         await CompleteAsync(dataset, keepsHistory: false, ct);
         await UnpinAsync(dataset, paths, ct);
-        foreach (var path in paths) await AttemptFiles.DeleteAsync(store, dataset, path, ct);
+        foreach (var path in paths) await AttemptFiles.DeleteAsync(log.Store, dataset, path, ct);
     }
 
     /// <summary>Removes a pin, with those of its files that nobody else needs.</summary>
     public async Task ReleaseAsync(CopyLink link, CancellationToken ct)
     {
-        TableLocks.RunAsApp();
         var pin = await _pins.FindAsync(link.PinPath(), ct);
         var originals = pin?.Originals().ToList() ?? [];
         var left = await DeleteUnusedAsync(link.Source, originals, link, keepsHistory: true, ct);
@@ -46,7 +45,7 @@ internal sealed class DeferredCopies(IObjectStore store, DeltaLog log)
         await DeleteUnusedAsync(link.Source, left, link, keepsHistory: true, ct);
         // If the pin is missing, an earlier attempt may have died here.
         if (pin is null || pin.Files.Values.Any(PinTombstones.HasUserValues))
-            await new PinTombstoneEraser(store, log).EraseAsync(link.Source, ct);
+            await new PinTombstoneEraser(log.Store, log).EraseAsync(link.Source, ct);
         await _pins.Store.DeleteAsync(Container, link.Path(), ct);
     }
 
@@ -65,12 +64,11 @@ internal sealed class DeferredCopies(IObjectStore store, DeltaLog log)
 
     private async Task CompleteAsync(string target, bool keepsHistory, CancellationToken ct)
     {
-        TableLocks.RunAsApp();
         if (await _pins.LinksOfAsync(target, ct) is not { Count: > 0 } links) return;
-        var table = await log.FindLastAsync(target, ct);
+        var state = await log.FindStateAsync(target, ct);
         // A rename reserves its name before it pins anything, but a DROP writes its log last.
-        if (table?.IsDeleted ?? RecycleBin.Contains(target)) return;
-        var needed = table?.LoggedObjects() ?? [];
+        if (state is NameState.Marked || (state is NameState.Unused && DroppedNames.Contains(target))) return;
+        var needed = state.Table?.LoggedObjects() ?? [];
         foreach (var link in links)
         {
             var files = (await _pins.FindAsync(link.PinPath(), ct))?.Pairs().Where(file => needed.Contains(file.Copy)).ToList() ?? [];
@@ -114,7 +112,7 @@ internal sealed class DeferredCopies(IObjectStore store, DeltaLog log)
 
         if (used.IsSupersetOf(paths)) return paths;
         used.UnionWith((await _pins.InAsync(dataset, ct)).Where(one => one.Link != ending).SelectMany(one => one.Pin.Originals()));
-        await Concurrent.ForEachAsync(paths.Except(used), path => store.DeleteAsync(Container, path, ct), ct);
+        await Concurrent.ForEachAsync(paths.Except(used), path => log.Store.DeleteAsync(Container, path, ct), ct);
         return paths.FindAll(used.Contains);
     }
 }

@@ -17,24 +17,32 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         [.. (await Summaries.ListAsync(ct)).Select(summary => summary.Dataset).OfType<DatasetView>()];
 
     /// <summary>The datasets as one statement or request sees them: see <see cref="RelationCatalog"/>.</summary>
-    internal DatasetCatalog ForStatement() => With(Relations);
+    internal DatasetCatalog ForStatement() => Copy(listing, footers, Relations.ForStatement());
 
-    /// <summary>The same, but sharing nothing with the statement that this one may be of.</summary>
-    internal DatasetCatalog ForOtherStatement() => With(new RelationCatalog(store, listing.Log));
+    /// <summary>The datasets of another statement, which shares no resolved name with this one.</summary>
+    internal DatasetCatalog ForOtherStatement() => Over(Log).ForStatement();
 
-    /// <summary>Ends a dataset's deletion or reservation if its writer has died, and returns the last version of its log.</summary>
-    internal async Task<DeltaSnapshot?> RecoverAsync(string dataset, CancellationToken ct)
+    /// <summary>The datasets as a transaction sees them; with null, as they are committed.</summary>
+    internal DatasetCatalog In(OpenTransaction? transaction) => transaction == Transaction ? this : Over(Log.In(transaction));
+
+    /// <inheritdoc cref="DeltaLog.OfApp"/>
+    internal DatasetCatalog OfApp(DataFlow? flow = null) => Over(Log.OfApp(flow));
+
+    /// <summary>Ends a dataset's deletion or reservation if its writer has died, and returns the state of its name.</summary>
+    internal async Task<NameState> RecoverAsync(string dataset, CancellationToken ct)
     {
         var deletion = new TableDeletion(store, listing, Time);
-        var last = await Log.FindLastAsync(dataset, ct);
-        if (last is not { IsDeleted: true } || !await deletion.NeedsTakeoverAsync(last, ct)) return last;
-        await deletion.FinishAsync(last, ct);
-        return await Log.FindLastAsync(dataset, ct);
+        var state = await Log.FindStateAsync(dataset, ct);
+        if (state is not NameState.Marked marked || !await deletion.NeedsTakeoverAsync(marked, ct)) return state;
+        await deletion.FinishAsync(marked, ct);
+        return await Log.FindStateAsync(dataset, ct);
     }
 
-    private DatasetCatalog With(RelationCatalog relations) => new(store, listing, footers)
+    private DatasetCatalog Over(DeltaLog log) => Copy(listing.Over(log), footers.Over(log.Store), new RelationCatalog(log.Store, log));
+
+    private DatasetCatalog Copy(DatasetListing files, FooterReader reader, RelationCatalog relations) => new(files.Log.Store, files, reader)
     {
-        Relations = relations.ForStatement(),
+        Relations = relations,
         Databases = Databases,
         Connections = Connections,
         Notifier = Notifier,
@@ -167,7 +175,13 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     internal IObjectStore Store => store;
 
     /// <summary>What the current user may do.</summary>
-    internal DataAccess Access { get; } = DataAccess.Of(store);
+    internal DataAccess Access => field ??= DataAccess.Of(store).In(Transaction);
+
+    /// <summary>The transaction whose staged commits this catalog sees; null for none.</summary>
+    internal OpenTransaction? Transaction => Log.Transaction;
+
+    /// <summary>Lists the files of the datasets.</summary>
+    internal DatasetListing Listing => listing;
 
     /// <summary>Resolves and reserves names.</summary>
     internal DatasetNames Names => Relations.Names;
@@ -238,8 +252,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     internal async Task<Relation> ResolveMountedAsync(string name, CancellationToken ct)
     {
         if (!ConnectedName.Is(name)) return await Relations.FindAsync(name, ct);
-        if (await listing.Log.FindLastAsync(name, ct) is not { } table) return new PlainFolder(name);
-        return table.IsDeleted ? new MissingRelation(name) : new DeltaTable(table);
+        return await listing.Log.FindStateAsync(name, ct) switch
+        {
+            NameState.Unused => new PlainFolder(name),
+            { Table: { } table } => new DeltaTable(table),
+            _ => new MissingRelation(name),
+        };
     }
 
     // Null if it has no rows of its own. The files of a folder that are no data are added to the list of others.

@@ -1,16 +1,30 @@
 namespace Pipeline.Storage;
 
 /// <summary>Lists the files of a dataset that count, as they were at one moment, whatever a compaction does meanwhile.</summary>
-public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null, TableRetention? retention = null)
+public sealed class DatasetListing
 {
     // A compaction changes its marker four times, minutes apart.
     private const int Attempts = 10;
 
-    /// <summary>The logs of datasets that are Delta tables.</summary>
-    internal DeltaLog Log { get; } = new(store, time ?? TimeProvider.System);
+    private readonly IObjectStore _store;
 
-    /// <summary>Keeps them short.</summary>
-    internal TableUpkeep Upkeep => field ??= new(store, Log, retention ?? TableRetention.Usual, time ?? TimeProvider.System);
+    /// <summary>Creates the listing of a store.</summary>
+    public DatasetListing(IObjectStore store, TimeProvider? time = null, TableRetention? retention = null)
+    {
+        (_store, Log) = (store, new DeltaLog(store, time ??= TimeProvider.System));
+        Upkeep = new TableUpkeep(store, Log, retention ?? TableRetention.Usual, time);
+    }
+
+    private DatasetListing(DeltaLog log, TableUpkeep upkeep) => (_store, Log, Upkeep) = (log.Store, log, upkeep);
+
+    /// <summary>The logs of datasets that are Delta tables.</summary>
+    internal DeltaLog Log { get; }
+
+    /// <summary>Keeps the logs short.</summary>
+    internal TableUpkeep Upkeep { get; }
+
+    /// <summary>The listing of another view of the logs.</summary>
+    internal DatasetListing Over(DeltaLog log) => new(log, Upkeep);
 
     /// <summary>The data files that count, in ordinal order of their paths.</summary>
     /// <param name="dataset">The dataset's name.</param>
@@ -18,13 +32,14 @@ public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null
     /// <param name="ct">Stops the listing.</param>
     public async Task<IReadOnlyList<ObjectInfo>> ReadAsync(string dataset, Action<string>? others, CancellationToken ct)
     {
-        if (await Log.FindLastAsync(dataset, ct) is not { } table) return await ReadFolderAsync(dataset, others, ct);
-        if (table.IsDeleted) return [];
+        var state = await Log.FindStateAsync(dataset, ct);
+        if (state is NameState.Unused) return await ReadFolderAsync(dataset, others, ct);
+        if (state.Table is not { } table) return [];
         var files = table.Files.Values.Select(f => ObjectOf(dataset, f)).OrderBy(f => f.Path, StringComparer.Ordinal).ToList();
         if (table.HasSchema) return files;
         // Who leaves out the schema is not to be trusted with lengths, either.
         for (var i = 0; i < files.Count; i++)
-            files[i] = await store.FindAsync(files[i].Container, files[i].Path, ct) ?? throw new ObjectNotFoundException(files[i].Container, files[i].Path);
+            files[i] = await _store.FindAsync(files[i].Container, files[i].Path, ct) ?? throw new ObjectNotFoundException(files[i].Container, files[i].Path);
         return files;
     }
 
@@ -33,11 +48,11 @@ public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null
     {
         for (var attempt = 1; attempt <= Attempts; attempt++)
         {
-            var marker = await CompactionFiles.ReadAsync<CompactionMarker>(store, CompactionFiles.Marker(dataset), ct);
+            var marker = await CompactionFiles.ReadAsync<CompactionMarker>(_store, CompactionFiles.Marker(dataset), ct);
             var files = new List<ObjectInfo>();
             var strangers = new List<string>();
             var manifests = new List<ObjectInfo>();
-            await foreach (var file in store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct))
+            await foreach (var file in _store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct))
             {
                 if (CommitManifests.Is(file.Path)) manifests.Add(file);
                 if (!DatasetFolders.IsDataFile(file.Path)) strangers.Add(file.Path);
@@ -45,14 +60,14 @@ public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null
             }
 
             // A listing takes a while. If files were moved in that time, this one may hold some rows twice, or miss them.
-            var after = await store.FindAsync(DatasetFolders.Container, CompactionFiles.Marker(dataset), ct);
+            var after = await _store.FindAsync(DatasetFolders.Container, CompactionFiles.Marker(dataset), ct);
             if (after?.ETag != marker?.ETag) continue;
             // What lies there may have real values until it has joined the dataset.
             if (strangers.Exists(DatasetPseudonyms.IsSetting)) files.Clear();
             foreach (var path in strangers.Where(path => !DatasetFolders.IsTableFile(path) && !path.Split('/')[1..].Any(DatasetFolders.IsHidden))) others?.Invoke(path);
-            if (manifests.Count > 0) files = files.FindAll((await CommitManifests.ReadAsync(store, manifests, ct)).IsVisible);
+            if (manifests.Count > 0) files = files.FindAll((await CommitManifests.ReadAsync(_store, manifests, ct)).IsVisible);
             if (!strangers.Contains(UnloadedList.PathOf(dataset))) return files;
-            var unloaded = await UnloadedList.ReadAsync(store, dataset, ct);
+            var unloaded = await UnloadedList.ReadAsync(_store, dataset, ct);
             return files.FindAll(file => unloaded.Find(file) is null);
         }
 

@@ -60,7 +60,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
 
         var inFiles = DatasetSchema.Join(dataset, files, partitionBy).ToTable("t", partitionBy).Columns;
         var columns = WithOriginalTypes(await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct), files);
-        var described = files.Select(file => TableCommitter.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
+        var described = files.Select(file => DeltaFiles.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
             .ToList();
         var uploads = HashesFiles ? await UploadFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct) : Imports;
         DeltaSnapshot? before = null;
@@ -87,7 +87,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             {
                 Added = added,
                 Sources = Sources,
-                Discarded = [.. (superseded ?? []).Select(file => TableCommitter.Describe(dataset, file))
+                Discarded = [.. (superseded ?? []).Select(file => DeltaFiles.Describe(dataset, file))
                     .Where(file => !DatasetUploads.IsKnown(table, file))],
                 Columns = columns,
                 PartitionBy = partitionBy,

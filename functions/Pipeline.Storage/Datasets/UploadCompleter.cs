@@ -135,7 +135,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     private async Task RejectAsync(string dataset, List<ObjectInfo> files, bool isPseudonymised, Exception error, CancellationToken ct)
     {
         var table = await catalog.Log.FindAsync(dataset, ct);
-        var rejected = files.Where(file => !DatasetUploads.IsKnown(table, TableCommitter.Describe(dataset, file)))
+        var rejected = files.Where(file => !DatasetUploads.IsKnown(table, DeltaFiles.Describe(dataset, file)))
             .ToLookup(file => isPseudonymised || DatasetUploads.IsRenamed(file.Path));
         foreach (var file in rejected[true])
             await store.DeleteAsync(file.Container, file.Path, ct);

@@ -66,7 +66,7 @@ internal sealed class UploadPartitioner(IObjectStore store, DatasetCatalog catal
         var path = $"{table.Dataset}/{PartitionFolders.Of(store, table.Dataset, values)}{name}";
         var stored = await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
         var footer = await FooterReader.ReadAsync(part.Path, path, ct);
-        var added = TableCommitter.Describe(table.Dataset, stored, footer, values.Select(value => (value.Key, value.Value)));
+        var added = DeltaFiles.Describe(table.Dataset, stored, footer, values.Select(value => (value.Key, value.Value)));
         var origin = new UploadPart(UploadOrigin.NameOf(source), footer.Rows, source.Size, source.ModificationTime);
         return await UploadOrigin.TagAsync(store, table.Dataset, added, [origin], ct);
     }

@@ -5,7 +5,7 @@ internal sealed class CommitPreconditions(IObjectStore store, DatasetListing lis
 {
     /// <summary>Whether an earlier table has had the name.</summary>
     public static async Task<bool> IsReusedAsync(RelationCatalog relations, string dataset, CancellationToken ct) =>
-        (await relations.ProbeAsync(dataset, ct)).LogStart != 0;
+        (await relations.ProbeAsync(dataset, ct)).Unused is not NameState.Free;
 
     /// <summary>False if the writer must start over from the latest version.</summary>
     /// <remarks>
@@ -28,7 +28,7 @@ internal sealed class CommitPreconditions(IObjectStore store, DatasetListing lis
         async Task<bool> HasFilesAsync()
         {
             var followsAnother = before is null ? await IsReusedAsync(relations, dataset, ct) : before.Layout.FirstEntry > 0;
-            if (!followsAnother || TransactionScope.IsStaging || change.Added is not [var first, ..]) return true;
+            if (!followsAnother || listing.Log.Committer is StagingCommitter || change.Added is not [var first, ..]) return true;
             var path = DeltaPath.ToObject(dataset, first.Path);
             var file = store.FindAsync(DatasetFolders.Container, path, ct);
             var pins = store.ListAsync(DatasetFolders.Container, $"{dataset}/{CopyLink.Folder}/", ct).ToListAsync(ct).AsTask();
@@ -42,6 +42,6 @@ internal sealed class CommitPreconditions(IObjectStore store, DatasetListing lis
 
     /// <summary>Whether a version is no longer the latest.</summary>
     public async Task<bool> IsOutdatedAsync(string dataset, DeltaSnapshot? seen, CancellationToken ct) =>
-        (await listing.Log.FindLastAsync(dataset, ct))?.Version != seen?.Version
+        (await listing.Log.FindStateAsync(dataset, ct)).Last?.Version != seen?.Version
         || (seen is not null && !await listing.Log.HasAsync(seen, ct));
 }

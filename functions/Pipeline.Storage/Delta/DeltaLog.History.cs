@@ -26,6 +26,25 @@ internal sealed partial class DeltaLog
         DeltaException Unavailable(string reason) => new(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
     }
 
+    /// <summary>The committed version that a table's staged commits follow.</summary>
+    /// <exception cref="StorageException">That version is gone.</exception>
+    public async Task<DeltaSnapshot> ReadBaseAsync(StagedTable table, CancellationToken ct) =>
+        await FindHeadAsync(table.Name, ct) is { } head && head.Metadata.Id == table.Id
+            ? await ReadBaseAsync(head, table, ct) : throw TransactionStore.Conflict(table.Name);
+
+    /// <inheritdoc cref="ReadBaseAsync(StagedTable, CancellationToken)"/>
+    public async Task<DeltaSnapshot> ReadBaseAsync(DeltaSnapshot latest, StagedTable table, CancellationToken ct)
+    {
+        try
+        {
+            return latest.Version == table.Version ? latest : await ReadAsync(latest, new DatasetVersion(table.Name, table.Version), ct);
+        }
+        catch (DeltaException)
+        {
+            throw TransactionStore.Conflict(table.Name);
+        }
+    }
+
     /// <summary>The earliest version that can be read.</summary>
     public async Task<long> FirstVersionAsync(DeltaSnapshot table, CancellationToken ct) =>
         await FirstVersionAsync(table, await ListAsync(table, ct), ct);
@@ -53,7 +72,9 @@ internal sealed partial class DeltaLog
     /// <summary>The actions of one commit; null if it is no longer retained.</summary>
     public async Task<List<DeltaAction>?> ReadCommitAsync(DeltaSnapshot table, long version, CancellationToken ct)
     {
-        if (TransactionScope.Current is not null && await Staged.ReadCommitAsync(table.Dataset, version, ct) is { } staged) return staged;
+        if (await FindTransactionAsync(ct) is { } record
+            && await new StagedLog(this, record).ReadCommitAsync(table.Dataset, version, ct) is { } staged)
+            return staged;
         return await ReadActionsAsync(table.Dataset, table.Layout.CommitOf(table.Dataset, version), ct);
     }
 
@@ -61,7 +82,7 @@ internal sealed partial class DeltaLog
     public async Task<List<DeltaAction>?> ReadActionsAsync(string dataset, string path, CancellationToken ct)
     {
         var actions = new List<DeltaAction>();
-        if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
+        if (await Store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
         ReadLines(dataset, path, lines, actions.Add);
         return actions;
     }
@@ -89,7 +110,7 @@ internal sealed partial class DeltaLog
         var path = table.Layout.CommitOf(table.Dataset, version);
         // The first version that a cleaned log has may be a checkpoint alone.
         if (await ReadActionsAsync(table.Dataset, path, ct) is not { } actions) return DateTimeOffset.MinValue;
-        return TimeOf(actions) ?? (await store.FindAsync(DatasetFolders.Container, path, ct))?.LastModified ?? DateTimeOffset.MinValue;
+        return TimeOf(actions) ?? (await Store.FindAsync(DatasetFolders.Container, path, ct))?.LastModified ?? DateTimeOffset.MinValue;
     }
 
     /// <summary>The commits that the log has, newest first, as far as they are still there.</summary>
@@ -114,7 +135,7 @@ internal sealed partial class DeltaLog
         var log = await ListAsync(latest, ct);
         foreach (var (file, _) in log.Where(f => !f.File.IsCheckpoint))
         {
-            ReadLines(latest.Dataset, file.Path, await store.TryReadAllAsync(DatasetFolders.Container, file.Path, ct), action =>
+            ReadLines(latest.Dataset, file.Path, await Store.TryReadAllAsync(DatasetFolders.Container, file.Path, ct), action =>
             {
                 if (action.Add is { } add) files.Add(add);
                 if (action.Remove is { } remove) files.Add(new DeltaAdd { Path = remove.Path, PartitionValues = remove.PartitionValues });
@@ -126,7 +147,7 @@ internal sealed partial class DeltaLog
             try
             {
                 var state = new DeltaState();
-                await DeltaCheckpoint.ReadAsync(store, latest.Dataset, [.. checkpoint.Select(f => f.File)], state, ct);
+                await DeltaCheckpoint.ReadAsync(Store, latest.Dataset, [.. checkpoint.Select(f => f.File)], state, ct);
                 files.AddRange(state.Files.Values);
             }
             catch (DeltaException e) when (e.InnerException is ObjectNotFoundException)
@@ -142,11 +163,11 @@ internal sealed partial class DeltaLog
     {
         var log = (await ListAsync(latest, ct)).FindAll(entry => entry.File.Version <= version);
         if (log.Count == 0) return null;
-        var replay = new LogReplay(store, latest.Dataset);
+        var replay = new LogReplay(Store, latest.Dataset);
         await replay.ApplyAsync(log, first: 0, ct);
         return replay.ToSnapshot(latest.Layout);
     }
 
     private async Task<List<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(DeltaSnapshot table, CancellationToken ct) =>
-        (await DeltaLogListing.AllAsync(store, table.Dataset, ct)).VersionsOf(table.Layout);
+        (await DeltaLogListing.AllAsync(Store, table.Dataset, ct)).VersionsOf(table.Layout);
 }

@@ -1,97 +1,123 @@
 using System.Text.Json;
-using BitFaster.Caching.Lru;
-using Microsoft.Extensions.Caching.Memory;
 
 namespace Pipeline.Storage;
 
 /// <summary>
-/// Reads the logs of Delta tables, and adds versions to them. A version is one object that is created if absent: of several writers one
-/// succeeds, and readers see all of a commit or none of it.
+/// Reads the logs of Delta tables, as of the committed versions or as one transaction sees them. Its <see cref="Committer"/> adds versions.
 /// </summary>
-internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : IDisposable
+internal sealed partial class DeltaLog : IDisposable
 {
     private const int Attempts = 5;
 
     // A cached version that is further behind than this is caught up from a checkpoint, if there is one as far ahead again.
     private const int MaxSingleCommits = 16;
 
-    // What is remembered, in data files: some hundred megabytes at most.
-    private const long CachedFiles = 200_000;
+    private readonly TimeProvider _time;
 
-    private readonly MemoryCache _cache = new(new MemoryCacheOptions { SizeLimit = CachedFiles });
+    public DeltaLog(IObjectStore store, TimeProvider time)
+        : this(store, time, new LogCache(), transaction: null)
+    {
+    }
 
-    /// <summary>Evicts a table from the instance's other caches; see <see cref="Purge"/>.</summary>
-    public Action<string>? OnPurge { get; set; }
+    private DeltaLog(IObjectStore store, TimeProvider time, LogCache cache, OpenTransaction? transaction)
+    {
+        (Store, _time, Cache, Transaction) = (store, time, cache, transaction);
+        (Writer, Transactions) = (new DeltaLogWriter(store), new TransactionStore(store, time));
+        Committer = transaction?.Mode == TransactionMode.Stages ? new StagingCommitter(this, transaction) : new PublishingCommitter(this);
+    }
 
-    /// <summary>Whether it reads logs as they are stored, without staged commits and without completing a transaction.</summary>
+    public IObjectStore Store { get; }
+
+    public LogCache Cache { get; }
+
+    /// <summary>The transaction whose staged commits this view sees; null for none.</summary>
+    public OpenTransaction? Transaction { get; }
+
+    /// <summary>Stages commits in a statement of the transaction, and otherwise publishes them.</summary>
+    public ICommitter Committer { get; }
+
+    /// <summary>Whether it reads logs as they are stored, without completing a transaction.</summary>
     public bool IgnoresTransactions { get; init; }
 
-    /// <summary>The names whose logs were vacant at the last probe. It only decides which requests the next probe begins with.</summary>
-    public ConcurrentLru<string, bool> VacantNames { get; } = new(capacity: 10_000);
+    public DeltaLogWriter Writer { get; }
 
-    public DeltaLogWriter Writer { get; } = new(store);
+    public TransactionStore Transactions { get; }
 
-    public TransactionStore Transactions { get; } = new(store, time);
+    public NameTransitions Transitions => new(this);
 
-    public TableLocks Locks => new(store, this, Transactions);
+    public TableLocks Locks => new(OfApp());
 
-    public DeferredCopies Copies => new(store, this);
+    public DeferredCopies Copies => new(OfApp());
 
-    public NameReservations Reservations => new(store, this, Transactions);
+    /// <summary>The view without staged commits.</summary>
+    public DeltaLog Committed => In(null);
 
-    public StagedLog Staged => LazyInitializer.EnsureInitialized(ref field, () => new StagedLog(store, this, Transactions));
+    /// <summary>The view of a transaction.</summary>
+    public DeltaLog In(OpenTransaction? transaction) => transaction == Transaction ? this : new(Store, _time, Cache, transaction);
 
-    /// <summary>The latest version of a table; null where a dataset has no log, or is being deleted.</summary>
+    /// <summary>The view for the app's own work on committed versions: see <see cref="AppStore"/>.</summary>
+    public DeltaLog OfApp(DataFlow? flow = null) => new(new AppStore(Store, flow), _time, Cache, transaction: null);
+
+    /// <summary>The record of this view's transaction; null without one, and after its end.</summary>
+    public async Task<TransactionRecord?> FindTransactionAsync(CancellationToken ct) =>
+        Transaction is null ? null : await Transaction.FindAsync(Transactions, ct);
+
+    /// <summary>Whether this view's transaction holds a name that has no table.</summary>
+    public bool IsOwnReservation(NameState state) => state is NameState.Reserved reserved && reserved.Holder == Transaction?.Id;
+
+    /// <summary>The latest version of a table; null where a name has none.</summary>
     /// <exception cref="DeltaException">The table cannot be read.</exception>
-    public async Task<DeltaSnapshot?> FindAsync(string dataset, CancellationToken ct) => await FindLastAsync(dataset, ct) is { IsDeleted: false } table ? table : null;
+    public async Task<DeltaSnapshot?> FindAsync(string dataset, CancellationToken ct) => (await FindStateAsync(dataset, ct)).Table;
 
-    /// <summary>The latest version of a table, even if it says that the dataset is being deleted.</summary>
-    public async Task<DeltaSnapshot?> FindLastAsync(string dataset, CancellationToken ct) =>
-        await ReadLastAsync(dataset, await ProbeAsync(dataset, ct), ct);
+    /// <summary>The state of a name, after completing what a dead transaction has left there.</summary>
+    public async Task<NameState> FindStateAsync(string dataset, CancellationToken ct) =>
+        await ReadStateAsync(dataset, await ProbeAsync(dataset, ct), ct);
+
+    /// <summary>The state of a name by its log alone.</summary>
+    public async Task<NameState> FindStoredStateAsync(string dataset, CancellationToken ct) =>
+        await ReadStoredStateAsync(dataset, await ProbeAsync(dataset, ct), ct);
+
+    /// <summary>The last version that is stored in a log, even if it is a lock or a mark.</summary>
+    public async Task<DeltaSnapshot?> FindHeadAsync(string dataset, CancellationToken ct) => (await FindStoredStateAsync(dataset, ct)).Last;
 
     /// <summary>Checks the cached version of a table in one round of requests; null if none is cached, or it is no longer valid.</summary>
     public async Task<LogProbe?> ProbeAsync(string dataset, CancellationToken ct)
     {
-        if (!_cache.TryGetValue(dataset, out Known? known)) return null;
-        if (LakeListing.Of(dataset) is { } listed && !listed.ContainsKey(DeltaPath.Commit(dataset, known!.Snapshot.Entry + 1))
-            && listed.GetValueOrDefault(DeltaPath.Commit(dataset, known.Snapshot.Entry))?.ETag == known.ETag
-            && new LogProbe(known.Snapshot, known.ETag, Next: null) is { Version: not null } current)
-            return current;
-        var last = FindEntryAsync(dataset, known!.Snapshot.Entry, ct);
-        var next = FindEntryAsync(dataset, known.Snapshot.Entry + 1, ct);
+        if (Cache.Find(dataset) is not { Snapshot.Entry: var entry } known) return null;
+        if (LakeListing.Of(dataset) is { } listed && !listed.ContainsKey(DeltaPath.Commit(dataset, entry + 1))
+            && listed.GetValueOrDefault(DeltaPath.Commit(dataset, entry))?.ETag == known.ETag && known.Version is not null)
+            return known;
+        var last = FindEntryAsync(dataset, entry, ct);
+        var next = FindEntryAsync(dataset, entry + 1, ct);
         await Task.WhenAll(last, next);
-        if ((await last)?.ETag == known.ETag) return new LogProbe(known.Snapshot, known.ETag, await next);
+        if ((await last)?.ETag == known.ETag) return known with { Next = await next };
         Purge(dataset);
         return null;
     }
 
-    /// <summary>The latest version as of a probe, or a later one. Without a probe, the log is read from its last checkpoint.</summary>
-    public async Task<DeltaSnapshot?> ReadLastAsync(string dataset, LogProbe? probe, CancellationToken ct)
+    /// <summary>The state as of a probe, or a later one. Without a probe, the log is read from its last checkpoint.</summary>
+    public async Task<NameState> ReadStateAsync(string dataset, LogProbe? probe, CancellationToken ct)
     {
-        var table = await ReadHeadAsync(dataset, probe, ct);
-        if (table is null || IgnoresTransactions) return table;
-        if (NameReservations.HolderOf(table) is not null && !NameReservations.IsOwn(table))
-            table = await Locks.ResolveReservationAsync(table, ct);
-        if (table is not null && TableLocks.IsLock(table)) table = await Locks.ResolveAsync(table, ct);
-        return table is null || TransactionScope.Current is null ? table : await Staged.ApplyAsync(table, ct);
+        var state = await ReadStoredStateAsync(dataset, probe, ct);
+        if (IgnoresTransactions) return state;
+        if (state is NameState.Reserved reserved && !IsOwnReservation(state)) state = await Locks.ResolveReservationAsync(reserved, ct);
+        if (state is NameState.Prepared) state = await Locks.ResolveLockAsync(state, ct);
+        return state.Last is { } last && await FindTransactionAsync(ct) is { } record
+            ? (await new StagedLog(this, record).ReadAsync(last, ct)).State : state;
     }
 
-    /// <summary>The last version that is stored in a log, even if it is a lock.</summary>
-    public async Task<DeltaSnapshot?> FindHeadAsync(string dataset, CancellationToken ct) =>
-        await ReadHeadAsync(dataset, await ProbeAsync(dataset, ct), ct);
-
-    private async Task<DeltaSnapshot?> ReadHeadAsync(string dataset, LogProbe? probe, CancellationToken ct)
+    private async Task<NameState> ReadStoredStateAsync(string dataset, LogProbe? probe, CancellationToken ct)
     {
         if (probe is { Next: null })
         {
-            if (IGuardedStore.Of(store) is { } guard)
+            if (IGuardedStore.Of(Store) is { } guard)
                 await guard.EnsureReadableAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct);
-            return probe.Snapshot;
+            return probe.Snapshot.State;
         }
 
         try
         {
-            if (probe is not null && await AdvanceAsync(probe, ct) is { } latest) return latest;
+            if (probe is not null && await AdvanceAsync(probe, ct) is { } latest) return latest.State;
         }
         catch (ObjectNotFoundException)
         {
@@ -107,105 +133,34 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
         if (seen.IsStaged) return true; // The transaction's COMMIT checks that.
         var probe = await ProbeAsync(seen.Dataset, ct);
         if (probe?.Snapshot.Entry != seen.Entry && await FindEntryAsync(seen.Dataset, seen.Entry, ct) is null) return false;
-        return (await ReadHeadAsync(seen.Dataset, probe, ct))?.Metadata.Id == seen.Metadata.Id;
-    }
-
-    /// <summary>Adds a version to a table.</summary>
-    /// <param name="dataset">The table.</param>
-    /// <param name="before">The version that the change was made for; null where there is none yet.</param>
-    /// <param name="operation">What was done, in Delta's words where it has some.</param>
-    /// <param name="actions">The change.</param>
-    /// <param name="ct">Gives up.</param>
-    /// <param name="id">The commit's <c>txnId</c>; null for a random one.</param>
-    /// <param name="start">For a first version, the <see cref="LogFolder.Start"/> at the time that the name was found free.</param>
-    /// <returns>The new version; null where another writer has made it.</returns>
-    public async Task<DeltaSnapshot?> TryCommitAsync(
-        string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
-        string? id = null, long? start = null)
-    {
-        var user = await AccessContext.FindUserAsync(ct);
-        var info = InfoOf(before, operation, id) with { UserName = user?.Name };
-        if (before is not null && TransactionScope.IsStaging)
-            return await Staged.TryStageAsync(before, [new DeltaAction { CommitInfo = info }, .. actions], ct);
-        // To give a plain folder its log changes nothing that a rollback would have to undo.
-        if (TransactionScope.IsStaging && operation != "CONVERT")
-            return await Staged.TryStageOnVacantAsync(dataset, [new DeltaAction { CommitInfo = info }, .. actions], origin: null, ct);
-        if (before is { IsStaged: true }) throw TransactionStore.Conflict(dataset);
-        if (before is null || !TableLocks.IsLock(before)) return await TryWriteAsync(dataset, before, info, actions, ct, start);
-        await Locks.WaitAsync(dataset, ct);
-        return null;
-    }
-
-    /// <summary>The same without regard to transactions and their locks.</summary>
-    public async Task<DeltaSnapshot?> TryWriteAsync(
-        string dataset, DeltaSnapshot? before, DeltaCommitInfo info, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
-        long? start = null)
-    {
-        var entry = before?.Entry + 1 ?? start ?? await DeltaLogListing.StartAsync(store, dataset, ct);
-        var metadata = actions.LastOrDefault(action => action.MetaData is not null)?.MetaData;
-        var layout = before is { IsDeleted: false } ? before.Layout : LogLayout.StartingAt(entry, metadata);
-        List<DeltaAction> commit =
-        [
-            new DeltaAction { CommitInfo = info },
-            .. actions.Select(action => action.MetaData is { } own ? action with { MetaData = layout.RecordIn(own) } : action),
-        ];
-        if (await Writer.TryAppendAsync(dataset, entry, DeltaAction.Write(commit), ct) is not { } written) return null;
-        if (await HasLostItsLogAsync(dataset, entry, before, ct))
-        {
-            await Writer.DeleteAsync(written.Path, ct);
-            if (before is null) await Writer.DeleteAsync(DeltaPath.StartMarker(dataset, entry), ct);
-            Forget(dataset);
-            return null;
-        }
-
-        var state = before is null ? new DeltaState() : new DeltaState(before);
-        commit.ForEach(state.Apply);
-        var after = new DeltaSnapshot(
-            dataset, state.VersionAt(entry), DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value), state)
-        {
-            Checkpoint = before?.Checkpoint,
-            LogBytes = (before?.LogBytes ?? 0) + written.Length,
-        };
-        return Keep(after, written.ETag);
-    }
-
-    // A vacant log expires, and some logs go with their tables. An entry that arrives after that follows nothing.
-    private async Task<bool> HasLostItsLogAsync(string dataset, long entry, DeltaSnapshot? before, CancellationToken ct)
-    {
-        if (entry == 0 || (before is not null && (!TableDeletion.RemovesLogOf(before) || before.Checkpoint == before.Entry))) return false;
-        if (before is { IsDeleted: true })
-        {
-            // Each mark has a table id of its own.
-            var mark = await ReadActionsAsync(dataset, DeltaPath.Commit(dataset, before.Entry), ct);
-            return mark?.Exists(action => action.MetaData?.Id == before.Metadata.Id) != true;
-        }
-
-        return await FindEntryAsync(dataset, entry - 1, ct) is null
-            && (await DeltaLogListing.HintAsync(store, dataset, ct) ?? -1) < entry - 1;
+        return (await ReadStoredStateAsync(seen.Dataset, probe, ct)).Last?.Metadata.Id == seen.Metadata.Id;
     }
 
     /// <summary>Describes the commit that follows a version. It is later than that, even if clocks differ.</summary>
     public DeltaCommitInfo InfoOf(DeltaSnapshot? before, string operation, string? id = null) => new()
     {
-        Timestamp = Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), (before?.CommittedAt.ToUnixTimeMilliseconds() ?? 0) + 1),
+        Timestamp = Math.Max(_time.GetUtcNow().ToUnixTimeMilliseconds(), (before?.CommittedAt.ToUnixTimeMilliseconds() ?? 0) + 1),
         Operation = operation,
         OperationParameters = JsonSerializer.SerializeToElement(new Dictionary<string, string>()),
         EngineInfo = "Pipeline",
         TxnId = id ?? Guid.NewGuid().ToString(),
     };
 
-    /// <summary>Forgets a table, so that the next look reads all of its log.</summary>
-    public void Forget(string dataset) => _cache.Remove(dataset);
-
-    /// <summary>The same for a table that was deleted or whose history was erased, so that nothing of its files may stay cached.</summary>
-    public void Purge(string dataset)
+    /// <summary>Describes a commit in the name of the current user, unless this is the app's view.</summary>
+    public async Task<DeltaCommitInfo> InfoOfUserAsync(DeltaSnapshot? before, string operation, string? id, CancellationToken ct)
     {
-        Forget(dataset);
-        OnPurge?.Invoke(dataset);
+        var user = Store is AppStore ? null : await AccessContext.FindUserAsync(ct);
+        return InfoOf(before, operation, id) with { UserName = user?.Name };
     }
 
+    /// <summary>Evicts a table, so that the next read starts from its last checkpoint.</summary>
+    public void Forget(string dataset) => Cache.Evict(dataset);
+
+    /// <inheritdoc cref="LogCache.Purge"/>
+    public void Purge(string dataset) => Cache.Purge(dataset);
+
     /// <inheritdoc/>
-    public void Dispose() => _cache.Dispose();
+    public void Dispose() => Cache.Dispose();
 
     /// <summary>Reads the actions of a commit, or of a checkpoint in JSON.</summary>
     internal static void ReadLines(string dataset, string path, ReadOnlySpan<byte> lines, Action<DeltaAction> each)
@@ -230,7 +185,7 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
     public static DateTimeOffset? TimeOf(IEnumerable<DeltaAction> actions) =>
         actions.Select(a => a.CommitInfo?.Timestamp).FirstOrDefault(t => t is not null) is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
 
-    private static async Task<DeltaSnapshot?> LoadAsync(string dataset, Func<Task<DeltaSnapshot?>> load)
+    private static async Task<T> LoadAsync<T>(string dataset, Func<Task<T>> load)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -250,12 +205,12 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
         }
     }
 
-    private async Task<DeltaSnapshot?> LoadLatestAsync(string dataset, CancellationToken ct)
+    private async Task<NameState> LoadLatestAsync(string dataset, CancellationToken ct)
     {
-        var log = await DeltaLogListing.FromLastCheckpointAsync(store, dataset, ct);
+        var log = await DeltaLogListing.FromLastCheckpointAsync(Store, dataset, ct);
         await EnsureIsNotOverwrittenAsync(dataset, log, ct);
-        if (log.Entries is not [.., var last]) return null;
-        var replay = new LogReplay(store, dataset);
+        if (log.Entries is not [.., var last]) return NameState.Of(null, log.Start);
+        var replay = new LogReplay(Store, dataset);
         try
         {
             await replay.ApplyAsync(log.Entries, log.Start, ct);
@@ -264,12 +219,12 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
         {
             if (!await replay.TryApplyDeletionAsync(last.File, last.Info, ct)) throw;
             // A listing from the last checkpoint on has no start marker.
-            await EnsureIsNotOverwrittenAsync(dataset, await DeltaLogListing.AllAsync(store, dataset, ct), ct);
-            return replay.ToSnapshot();
+            await EnsureIsNotOverwrittenAsync(dataset, await DeltaLogListing.AllAsync(Store, dataset, ct), ct);
+            return replay.ToSnapshot().State;
         }
 
         var commit = log.Entries.FindLast(entry => !entry.File.IsCheckpoint && entry.File.Version == replay.Last).Info;
-        return commit is null ? replay.ToSnapshot() : Keep(replay.ToSnapshot(), commit.ETag);
+        return (commit is null ? replay.ToSnapshot() : Cache.Add(replay.ToSnapshot(), commit.ETag)).State;
     }
 
     // Such a table would lack its first commits, or be read as a plain folder with the files that its log has removed.
@@ -277,7 +232,7 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
     {
         // The listing may have begun before the deletion ended.
         if (log.UnerasedBefore(log.Start - 1) is [var listed, ..]
-            && (await store.FindAsync(DatasetFolders.Container, listed.Path, ct))?.ETag == listed.ETag)
+            && (await Store.FindAsync(DatasetFolders.Container, listed.Path, ct))?.ETag == listed.ETag)
         {
             throw new DeltaException(dataset, "a table was copied over the log that a deleted table has left",
                 "Delete the dataset, which then removes that log too, and copy the table again.");
@@ -288,35 +243,24 @@ internal sealed partial class DeltaLog(IObjectStore store, TimeProvider time) : 
     private async Task<DeltaSnapshot?> AdvanceAsync(LogProbe probe, CancellationToken ct)
     {
         var (before, etag, next) = probe;
-        var replay = new LogReplay(store, before);
+        var replay = new LogReplay(Store, before);
         while (next is not null)
         {
-            var reading = store.ReadAllAsync(DatasetFolders.Container, next.Path, ct);
+            var reading = Store.ReadAllAsync(DatasetFolders.Container, next.Path, ct);
             var following = FindEntryAsync(before.Dataset, replay.Last + 2, ct);
             await Task.WhenAll(reading, following);
             replay.Apply(next, await reading);
             etag = next.ETag;
             next = await following;
             if (replay.Last == before.Entry + MaxSingleCommits
-                && await DeltaLogListing.HintAsync(store, before.Dataset, ct) > replay.Last + MaxSingleCommits)
+                && await DeltaLogListing.HintAsync(Store, before.Dataset, ct) > replay.Last + MaxSingleCommits)
                 return null;
         }
 
-        var latest = Keep(replay.ToSnapshot(), etag);
-        return TableDeletion.IsLastMark(latest.Metadata) ? null : latest;
+        var latest = Cache.Add(replay.ToSnapshot(), etag);
+        return latest.State is NameState.Deleting { Mark.IsLast: true } ? null : latest;
     }
 
-    private Task<ObjectInfo?> FindEntryAsync(string dataset, long entry, CancellationToken ct) =>
-        store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, entry), ct);
-
-    // No further entry tells that a deletion has ended, so its last one is not cached.
-    private DeltaSnapshot Keep(DeltaSnapshot table, string etag)
-    {
-        if (TableDeletion.IsLastMark(table.Metadata)) Purge(table.Dataset);
-        else _cache.Set(table.Dataset, new Known(table, etag), new MemoryCacheEntryOptions { Size = table.Files.Count + 1 });
-        return table;
-    }
-
-    /// <summary>A version, and the ETag of its entry. Another ETag means that the table was deleted, or its history erased.</summary>
-    private sealed record Known(DeltaSnapshot Snapshot, string ETag);
+    public Task<ObjectInfo?> FindEntryAsync(string dataset, long entry, CancellationToken ct) =>
+        Store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, entry), ct);
 }

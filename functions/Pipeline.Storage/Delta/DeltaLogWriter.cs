@@ -47,7 +47,7 @@ internal sealed class DeltaLogWriter(IObjectStore store)
         await DeltaCheckpoint.WriteAsync(table, removed, local, folder, ct);
         await using var content = PortableFile.OpenRead(local);
         // A deletion's checkpoint that arrives late must not replace a newer file.
-        if (table.IsDeleted) await TryWriteAsync(path, content, WriteCondition.IfAbsent, ct);
+        if (table.State is NameState.Marked) await TryWriteAsync(path, content, WriteCondition.IfAbsent, ct);
         else await store.WriteAsync(Container, path, content, WriteCondition.None, ct);
     }
 
@@ -85,7 +85,7 @@ internal sealed class DeltaLogWriter(IObjectStore store)
             return true; // Pipeline has not written a corrupt commit.
         }
 
-        return !actions.Exists(action => TableDeletion.IsLastMark(action.MetaData))
+        return !actions.Exists(action => DeletionMark.Of(action.MetaData) is { IsLast: true })
             || actions.RemoveAll(action => action.Remove is { } tombstone && isUnwanted(tombstone)) == 0
             || await TryWriteAsync(commit.Path, DeltaAction.Write(actions), WriteCondition.IfMatch(commit.ETag), ct) is not null;
     }

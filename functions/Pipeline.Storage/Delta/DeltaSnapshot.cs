@@ -8,7 +8,7 @@ internal sealed class DeltaSnapshot
     private static readonly string[] s_readable =
     [
         "columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck",
-        "variantType", "variantType-preview", "variantShredding", "variantShredding-preview", TableRules.Deleted,
+        "variantType", "variantType-preview", "variantShredding", "variantShredding-preview", DeletionMark.Feature,
     ];
 
     private readonly Lazy<IReadOnlyList<DeltaColumn>> _columns;
@@ -54,8 +54,10 @@ internal sealed class DeltaSnapshot
     /// <summary>How many bytes of commits came after it.</summary>
     public long LogBytes { get; init; }
 
-    /// <summary>Whether only a transaction sees this version.</summary>
-    public bool IsStaged { get; init; }
+    /// <summary>The only transaction that sees this version; null for a committed one.</summary>
+    public string? StagedBy { get; init; }
+
+    public bool IsStaged => StagedBy is not null;
 
     public DeltaProtocol Protocol { get; }
 
@@ -67,8 +69,8 @@ internal sealed class DeltaSnapshot
     /// <summary>Whether it has only options so far, and takes its columns from its first file.</summary>
     public bool AwaitsColumns => Files.Count == 0 && Columns.Count == 0;
 
-    /// <summary>Whether the dataset is being deleted.</summary>
-    public bool IsDeleted => Metadata.Configuration.ContainsKey(TableRules.Deleted);
+    /// <summary>The state of its name while this version is the last.</summary>
+    public NameState State => field ??= NameState.Of(this);
 
     /// <summary>The columns, partition columns among them.</summary>
     public IReadOnlyList<DeltaColumn> Columns => _columns.Value;
@@ -118,7 +120,7 @@ internal sealed class DeltaState
 
     public void Apply(DeltaAction action)
     {
-        if (TableDeletion.IsLastMark(action.MetaData))
+        if (DeletionMark.Of(action.MetaData) is { IsLast: true })
         {
             Files.Clear();
             Removed.Clear();

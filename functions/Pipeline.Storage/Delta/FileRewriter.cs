@@ -8,6 +8,9 @@ namespace Pipeline.Storage;
 /// <remarks>A copy's name is derived from its source and its content, so a retried commit reuses it.</remarks>
 internal sealed class FileRewriter(IObjectStore store, FooterReader footers, SemaphoreSlim? disk = null)
 {
+    /// <inheritdoc cref="ICommitter.FileOwner"/>
+    public string Owner { get; init; } = "";
+
     private const string Table = "file";
 
     // Larger files are converted in parts, so that an instance's disk holds a part and its copy.
@@ -16,7 +19,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers, Sem
     private readonly ParquetFetcher _fetcher = new(store, footers);
 
     /// <summary>A rewriter that holds a semaphore while it has a file on the disk.</summary>
-    public FileRewriter Limited(SemaphoreSlim semaphore) => new(store, footers, semaphore);
+    public FileRewriter Limited(SemaphoreSlim semaphore) => new(store, footers, semaphore) { Owner = Owner };
 
     /// <summary>Converts a file to a schema, keeping the order of its rows.</summary>
     /// <exception cref="DamagedFileException">Its values cannot be read or converted.</exception>
@@ -180,13 +183,11 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers, Sem
     private async Task<DeltaAdd> WriteOnceAsync(
         string dataset, DeltaAdd file, string content, Func<TaskFolder, Task<string>> write, CancellationToken ct)
     {
-        // A rollback deletes the copies of a staged statement, so it shares none with other writers.
-        var job = TransactionScope.IsStaging ? TransactionScope.Current!.Job : "";
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{file.Key} {file.Size} {file.ModificationTime}\n{content}{job}"));
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{file.Key} {file.Size} {file.ModificationTime}\n{content}{Owner}"));
         var path = DatasetUploads.RewrittenName(DeltaPath.ToObject(dataset, file.Path), Convert.ToHexStringLower(hash)[..12]);
         var copy = await store.FindAsync(DatasetFolders.Container, path, ct) ?? await OnDiskAsync(() => StoreAsync(path, write, ct), ct);
         var described =
-            TableCommitter.Describe(dataset, copy, await footers.ReadAsync(copy, ct), file.PartitionValues.Select(p => (p.Key, p.Value)));
+            DeltaFiles.Describe(dataset, copy, await footers.ReadAsync(copy, ct), file.PartitionValues.Select(p => (p.Key, p.Value)));
         return described with { ModificationTime = file.ModificationTime, Tags = UploadOrigin.TagsOfCopy(file) };
     }
 

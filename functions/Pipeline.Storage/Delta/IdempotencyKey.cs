@@ -15,14 +15,14 @@ internal sealed record IdempotencyKey(string Dataset, string Id, long FirstEntry
     public const int DigestLength = 8;
 
     /// <summary>What an emptied entry keeps of an id. The id of a rename's transaction begins with the digest of its job.</summary>
-    public static string DigestOf(string id) => TransactionScope.IsId(id) || IsDigest(id)
+    public static string DigestOf(string id) => TransactionId.IsValid(id) || IsDigest(id)
         ? id[..DigestLength] : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)))[..DigestLength];
 
     /// <summary>Whether the commit is in a table that has lost the name since.</summary>
     public async Task<bool> IsInFormerTableAsync(IObjectStore store, DeltaLog log, CancellationToken ct)
     {
-        var current = await log.FindHeadAsync(Dataset, ct);
-        return await IsBeforeAsync(store, log, current is { IsDeleted: false } ? current.Layout.FirstEntry : long.MaxValue, ct);
+        var current = (await log.FindStoredStateAsync(Dataset, ct)).Table;
+        return await IsBeforeAsync(store, log, current?.Layout.FirstEntry ?? long.MaxValue, ct);
     }
 
     /// <summary>Keeps a write from being repeated in the next table of the name, which begins at an entry.</summary>

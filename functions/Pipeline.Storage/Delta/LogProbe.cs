@@ -7,5 +7,5 @@ namespace Pipeline.Storage;
 internal sealed record LogProbe(DeltaSnapshot Snapshot, string ETag, ObjectInfo? Next)
 {
     /// <summary>Identifies the latest version; null if that is not the cached one, or may not be.</summary>
-    public string? Version => Next is null && !Snapshot.IsDeleted && !TableLocks.IsLock(Snapshot) ? $"{Snapshot.Version}/{ETag}" : null;
+    public string? Version => Next is null && Snapshot.State is NameState.Live ? $"{Snapshot.Version}/{ETag}" : null;
 }

@@ -52,7 +52,7 @@ internal sealed class LogReplay(IObjectStore store, string dataset)
             .Where(parts => parts.Count() == parts.Key.Parts).MaxBy(parts => parts.Key.Version)?.ToList();
         if (checkpoint is not null) await DeltaCheckpoint.ReadAsync(store, dataset, checkpoint, _state, ct);
         // A deletion's checkpoint is for other engines. If it was written late, it may lie in a later log of the name.
-        if (checkpoint is not null && TableDeletion.IsLastMark(_state.Metadata) && log.Count > checkpoint.Count)
+        if (checkpoint is not null && DeletionMark.Of(_state.Metadata) is { IsLast: true } && log.Count > checkpoint.Count)
         {
             Nesting.EnsureStack();
             _state = new DeltaState();
@@ -86,6 +86,6 @@ internal sealed class LogReplay(IObjectStore store, string dataset)
         _state = new DeltaState();
         Last = file.Version - 1;
         Apply(info, await store.ReadAllAsync(DatasetFolders.Container, file.Path, ct));
-        return _state.Metadata?.Configuration.ContainsKey(TableRules.Deleted) == true;
+        return DeletionMark.Of(_state.Metadata) is not null;
     }
 }

@@ -116,7 +116,7 @@ internal sealed record TableChange(string Operation)
         var removed = Removed.Select(file => (File: file, DataChange))
             .Concat(Rewritten.Select(pair => pair.Old).Concat(Discarded).Select(file => (File: file, DataChange: false)));
         foreach (var (file, dataChange) in removed.DistinctBy(remove => remove.File.Key))
-            yield return TableCommitter.Removal(file, dataChange, now);
+            yield return DeltaFiles.Removal(file, dataChange, now);
         foreach (var file in Added)
             yield return new DeltaAction { Add = file with { DataChange = DataChange, Footer = null } };
         foreach (var file in Rewritten.SelectMany(pair => pair.New.Select(copy => AddedRows.AsRewrite(copy, pair.Old))))

@@ -43,16 +43,33 @@ public sealed class TableCommitter(
     internal TableUpsert Upserts => field ??= new TableUpsert(store, catalog, this);
 
     /// <summary>Makes the commits of several statements at once.</summary>
-    internal Transactions Transactions => field ??= new Transactions(catalog, listing, time);
+    internal Transactions Transactions => field ??= new Transactions(catalog.In(null), time);
+
+    /// <summary>Stages views, drops and renames in a statement of a transaction; null if commits are published at once.</summary>
+    internal StagedRelations? Staging => listing.Log.Committer is StagingCommitter committer ? new(catalog, committer, _deletion) : null;
+
+    /// <summary>The datasets as this committer sees them.</summary>
+    internal DatasetCatalog Datasets => catalog;
+
+    /// <inheritdoc cref="ICommitter.NotifyAsync(string, CancellationToken)"/>
+    internal Task NotifyAsync(string dataset, CancellationToken ct) => listing.Log.Committer.NotifyAsync(dataset, ct);
 
     /// <summary>Has the tables and views that were dropped.</summary>
-    internal RecycleBin RecycleBin => new(catalog, listing, time);
+    internal RecycleBin RecycleBin => new(catalog.In(null), time);
 
     /// <summary>Removes datasets, and frees their names.</summary>
     internal TableDeletion Deletion => _deletion;
 
     /// <summary>Writes converted copies of data files.</summary>
-    internal FileRewriter Rewriter => field ??= new FileRewriter(store, catalog.Footers);
+    internal FileRewriter Rewriter => field ??= new FileRewriter(store, catalog.Footers) { Owner = listing.Log.Committer.FileOwner };
+
+    /// <summary>The committer of a transaction's statement.</summary>
+    internal TableCommitter In(OpenTransaction? transaction)
+    {
+        if (transaction == catalog.Transaction) return this;
+        var datasets = catalog.In(transaction);
+        return new TableCommitter(store, datasets.Listing, datasets, time, logger, _pseudonyms);
+    }
 
     /// <summary>Changes a dataset.</summary>
     /// <param name="dataset">The dataset, which need not exist yet.</param>
@@ -75,14 +92,14 @@ public sealed class TableCommitter(
         for (var attempt = 1; attempt <= Attempts; attempt++)
         {
             var relations = attempt == 1 && resolved is not null ? resolved : catalog.Relations.ForStatement();
-            var last = await relations.FindLastVersionAsync(dataset, ct);
-            var before = last is not null && StagedLog.IsVacant(last) ? null : last;
-            if (before?.IsDeleted == true)
+            var state = await relations.FindStateAsync(dataset, ct);
+            if (state is NameState.Marked marked && !listing.Log.Committer.MayCreate(state))
             {
-                await _deletion.FinishAsync(before, ct);
+                await _deletion.FinishAsync(marked, ct);
                 continue;
             }
 
+            var before = state.Table;
             if (before is { HasSchema: false, Files.Count: > 0 })
             {
                 await AdoptAsync(dataset, before, ct);
@@ -90,7 +107,7 @@ public sealed class TableCommitter(
             }
 
             if (before is null) await ViewFiles.EnsureIsNoViewAsync(relations, dataset, ct);
-            var mayBeFolder = last is null && (await relations.ProbeAsync(dataset, ct)).HasObjects;
+            var mayBeFolder = state is NameState.Unused && (await relations.ProbeAsync(dataset, ct)).HasObjects;
             if (mayBeFolder && await listing.ReadFolderAsync(dataset, null, ct) is { Count: > 0 } files)
             {
                 try
@@ -101,8 +118,8 @@ public sealed class TableCommitter(
                     && e is CorruptParquetException or SchemaMismatchException or DamagedFileException)
                 {
                     if (await change(null) is not { } whole) return null;
-                    var discarded = whole with { Discarded = [.. whole.Discarded, .. files.Select(file => Describe(dataset, file))] };
-                    if (await TryAsync(relations, dataset, null, discarded, ct) is { } replaced) return replaced;
+                    var discarded = whole with { Discarded = [.. whole.Discarded, .. files.Select(file => DeltaFiles.Describe(dataset, file))] };
+                    if (await TryAsync(relations, dataset, null, discarded, ct) is CommitResult.Committed(var replaced)) return replaced;
                 }
 
                 continue;
@@ -111,8 +128,8 @@ public sealed class TableCommitter(
             if (await change(before) is not { } wanted) return before;
             if (before is not null) TableRules.EnsureWritable(before, wanted);
             if (before is not null && !replacesAll) TableRules.EnsureHasRequiredColumns(before, wanted);
-            if (await TryAsync(relations, dataset, before, wanted, ct) is { } after) return after;
-            await Task.Delay(Random.Shared.Next(Math.Min(attempt, 20)), ct);
+            if (await TryAsync(relations, dataset, before, wanted, ct) is CommitResult.Committed(var after)) return after;
+            await Backoff.JitterAsync(Math.Min(attempt, 20), ct);
         }
 
         throw new StorageException($"Cannot write to dataset '{dataset}': all {Attempts} attempts had write conflicts. Use fewer writers, or try again.") { MayHeal = true };
@@ -124,8 +141,8 @@ public sealed class TableCommitter(
     /// <returns>The paths of those that can be deleted.</returns>
     internal async Task<IReadOnlyList<string>> DiscardAsync(string dataset, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
     {
-        if (TransactionScope.IsStaging) return []; // A vacuum deletes them.
-        var unknown = files.Select(file => Describe(dataset, file)).ToList();
+        if (Staging is not null) return []; // A vacuum deletes them.
+        var unknown = files.Select(file => DeltaFiles.Describe(dataset, file)).ToList();
         if (unknown.Count > 0 && await listing.Log.FindAsync(dataset, ct) is not null)
         {
             await CommitAsync(dataset, table =>
@@ -178,43 +195,43 @@ public sealed class TableCommitter(
     /// <returns>False where there is none.</returns>
     internal Task<bool> DeleteAsync(string dataset, CancellationToken ct) => DeleteAsync(dataset, _ => true, ct);
 
-    /// <summary>The same, if its latest version passes a test. The version of a folder without a log is null.</summary>
+    /// <summary>The same, if the state of its name passes a test.</summary>
     internal async Task<bool> DeleteAsync(
-        string dataset, Func<DeltaSnapshot?, bool> isMeant, CancellationToken ct, Action? onHidden = null, string? statement = null)
+        string dataset, Func<NameState, bool> isMeant, CancellationToken ct, Action? onHidden = null, string? statement = null)
     {
         ObjectName.CheckSegment(dataset);
         for (var attempt = 1; attempt <= Attempts; attempt++)
         {
-            DeltaSnapshot? table;
+            NameState state;
             try
             {
-                table = await listing.Log.FindLastAsync(dataset, ct);
+                state = await listing.Log.FindStateAsync(dataset, ct);
             }
             catch (DeltaException) when (attempt < Looks)
             {
                 continue; // Others may just be changing its log.
             }
-            catch (DeltaException) when (!TransactionScope.IsStaging)
+            catch (DeltaException) when (Staging is null)
             {
                 // Nobody can read it, so that nobody is disturbed.
                 await TableDeletion.DeleteUnusedAsync(store, await CopyPins.Of(store).ListOwnAsync(dataset, null, ct), ct);
                 return true;
             }
 
-            if (!isMeant(table)) return false;
-            if (TransactionScope.IsStaging)
+            if (!isMeant(state)) return false;
+            if (Staging is { } staging)
             {
-                await Transactions.Relations.DropAsync(dataset, ct);
+                await staging.DropAsync(dataset, ct);
                 return true;
             }
 
-            if (table is null && !(await catalog.Relations.ProbeAsync(dataset, ct)).HasObjects) return false;
+            if (state is NameState.Unused && !(await catalog.Relations.ProbeAsync(dataset, ct)).HasObjects) return false;
             // An earlier attempt may have hidden it, so the statement must not fail while it waits.
-            if (table?.IsDeleted == true && NameReservations.HolderOf(table) is null) onHidden?.Invoke();
-            if (table?.IsDeleted == true) await _deletion.EnsureIsOverAsync(table, ct);
-            if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
-            // Somebody may just have written to it.
-            if (await _deletion.MarkAsync(dataset, table, DeletionScope.Folder, ct, statement) is not { } mine) continue;
+            if (state is NameState.Deleting) onHidden?.Invoke();
+            if (state is NameState.Marked marked) await _deletion.EnsureIsOverAsync(marked, ct);
+            if (state.Table is not null) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
+            var marking = listing.Log.Transitions.TryMarkAsync(dataset, state.Last, DeletionScope.Folder, ct, statement);
+            if (await marking is not CommitResult.Committed(var mine)) continue;
             onHidden?.Invoke();
             await _deletion.RemoveAsync(mine, ct);
             return true;
@@ -259,12 +276,12 @@ public sealed class TableCommitter(
         if (folder.Version is not null) return; // Somebody was quicker.
         var files = await catalog.LoadAsync(folder.Files, ct);
         foreach (var file in before is null ? files : []) EncodingGuard.Check(file);
-        var added = files.Select(f => Describe(dataset, f.Object, f.Footer, folder.PartitionColumns.Zip(f.Partition))).ToList();
+        var added = files.Select(f => DeltaFiles.Describe(dataset, f.Object, f.Footer, folder.PartitionColumns.Zip(f.Partition))).ToList();
         // Files that an earlier compaction has replaced go when nobody reads the folder any more.
         var (live, replaced) = (folder.Files.Select(f => f.Object.Path).ToHashSet(StringComparer.Ordinal), new List<DeltaAdd>());
         await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
         {
-            if (DatasetFolders.IsOfOldStream(file.Path) && !live.Contains(file.Path)) replaced.Add(Describe(dataset, file));
+            if (DatasetFolders.IsOfOldStream(file.Path) && !live.Contains(file.Path)) replaced.Add(DeltaFiles.Describe(dataset, file));
         }
 
         var table = folder.Table("t");
@@ -281,42 +298,7 @@ public sealed class TableCommitter(
         await TryAsync(catalog.Relations.ForStatement(), dataset, before, change, ct);
     }
 
-    /// <summary>Says of a data file what the log needs to know.</summary>
-    internal static DeltaAdd Describe(
-        string dataset, ObjectInfo file, ParquetFooter footer, IEnumerable<(string Column, string? Value)> partition) =>
-        Describe(dataset, file) with
-        {
-            PartitionValues = partition.ToDictionary(p => p.Column, p => p.Value),
-            Stats = DeltaStatistics.Write(footer),
-            Footer = footer,
-        };
-
-    /// <summary>Identifies a file without reading it.</summary>
-    internal static DeltaAdd Describe(string dataset, ObjectInfo file) => new()
-    {
-        Path = DeltaPath.FromObject(dataset, file.Path),
-        Size = file.Length,
-        ModificationTime = file.LastModified.ToUnixTimeMilliseconds(),
-    };
-
-    /// <summary>The action that removes a file.</summary>
-    internal static DeltaAction Removal(DeltaAdd file, bool dataChange, long now) => new()
-    {
-        Remove = new DeltaRemove
-        {
-            Path = file.Path,
-            // A file that is newer than its tombstone was uploaded again, and the store's clock may be ahead.
-            DeletionTimestamp = Math.Max(now, file.ModificationTime),
-            DataChange = dataChange,
-            ExtendedFileMetadata = true,
-            PartitionValues = file.PartitionValues,
-            Size = file.Size,
-            DeletionVector = file.DeletionVector,
-            Tags = file.Tags,
-        },
-    };
-
-    private async Task<DeltaSnapshot?> TryAsync(
+    private async Task<CommitResult> TryAsync(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
         // The settings may have been read before the entry that announces them.
@@ -331,24 +313,25 @@ public sealed class TableCommitter(
         catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException or SqlExecutionException { MayHeal: true })
         {
             // An erasure or a deletion removes files right after its commit: that is a write conflict like any other.
-            if (await _preconditions.IsOutdatedAsync(dataset, before, ct)) return null;
+            if (await _preconditions.IsOutdatedAsync(dataset, before, ct)) return CommitResult.Conflict;
             throw;
         }
 
         if (before is null) change = change with { Creator = await CreatorOfAsync(change, ct) };
         change = change with { Lineage = await new LineageRecorder(catalog).AfterAsync(dataset, before, change, ct) };
         var review = await catalog.Access.BeginReviewAsync(change.Lineage is null ? [] : [dataset], ct);
-        if (!await _preconditions.HoldAsync(relations, dataset, before, change, ct)) return null;
+        if (!await _preconditions.HoldAsync(relations, dataset, before, change, ct)) return CommitResult.Conflict;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. change.FileActions(now)];
-        if (change.Repairs && actions.Count == 0) return before;
+        if (change.Repairs && actions.Count == 0) return new CommitResult.Committed(before!);
         if (change.Audit is { } audit)
         {
             change = change with { CheckResults = await audit(Preview(dataset, before, actions)) };
             actions = [.. TableRules.Describe(before, change, columns, now), .. change.FileActions(now)];
         }
 
-        if (await WriteAsync(relations, dataset, before, change, actions, ct) is not { } after) return null;
+        var result = await WriteAsync(relations, dataset, before, change, actions, ct);
+        if (result is not CommitResult.Committed(var after)) return result;
         ReadWarnings.Add(await review.EndAsync(ct));
         try
         {
@@ -361,25 +344,26 @@ public sealed class TableCommitter(
                 after.Version.ToString(CultureInfo.InvariantCulture), dataset);
         }
 
-        return after;
+        return result;
     }
 
     // Writes the commit, and keeps the index of views and the uniqueness of names.
-    private async Task<DeltaSnapshot?> WriteAsync(
+    private async Task<CommitResult> WriteAsync(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, List<DeltaAction> actions,
         CancellationToken ct)
     {
         var index = new ViewIndex(store);
         var isView = actions.Exists(action => ViewIndex.IsView(action.MetaData));
         if (isView && !ViewIndex.IsView(before?.Metadata)) await index.AddViewAsync(dataset, ct);
-        var start = before is null ? (await relations.ProbeAsync(dataset, ct)).LogStart : null;
+        var start = before is null ? (await relations.ProbeAsync(dataset, ct)).Unused?.Start : null;
         if (change.Key is { } key) await key.EnsureIsNewAsync(store, listing.Log, before?.Layout.FirstEntry ?? start ?? long.MaxValue, ct);
         if (before is not null) return await CommitAsync();
-        return await relations.Names.CreateAsync<DeltaSnapshot?>(dataset, isView ? CommitAsync : CommitAndMarkAsync, ct);
+        return await relations.Names.CreateAsync<CommitResult>(dataset, isView ? CommitAsync : CommitAndMarkAsync, ct);
 
-        Task<DeltaSnapshot?> CommitAsync() => listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id, start);
+        Task<CommitResult> CommitAsync() =>
+            listing.Log.Committer.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id, start);
 
-        async Task<DeltaSnapshot?> CommitAndMarkAsync()
+        async Task<CommitResult> CommitAndMarkAsync()
         {
             var committing = CommitAsync();
             await Task.WhenAll(committing, index.AddTableAsync(dataset, ct));

@@ -206,9 +206,6 @@ internal static class TableRules
     /// for clients that never complete their uploads.</summary>
     public const string AutoCommit = "pipeline.autoCommit";
 
-    /// <summary>The setting of a table that is being deleted: nobody reads it any more, and the next writer begins anew.</summary>
-    public const string Deleted = "pipeline.deleted";
-
     /// <summary>The table property with the user who created the table.</summary>
     public const string Creator = "pipeline.creator";
 

@@ -42,7 +42,7 @@ internal sealed class DatasetGraph
         if (source.Id is { } id && _byId.Contains(id))
         {
             // A table that was dropped and loaded again stands for the old one, as it does once that is purged.
-            var isReloaded = DataUse.Datasets(_byId[id]).All(RecycleBin.Contains) && _byName.ContainsKey(source.Name);
+            var isReloaded = DataUse.Datasets(_byId[id]).All(DroppedNames.Contains) && _byName.ContainsKey(source.Name);
             return isReloaded ? _byId[id].Append(source.Name) : _byId[id];
         }
 

@@ -16,7 +16,7 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
         var replacesAll = change.EndsSources || (change.IsWhole && (change.Sources is not null || change.IsPlainWrite));
         if (added.Count == 0 && !replacesAll) return null;
 
-        if (TransactionScope.Current is { } scope && await scope.FindAsync(datasets.Log.Transactions, ct) is { } transaction)
+        if (await datasets.Log.FindTransactionAsync(ct) is { } transaction)
             added = [.. added, .. await CommittedSourcesAsync(transaction, added, ct)];
         var known = TableLineage.Of(before?.Metadata);
         var after = change.EndsSources && before is not null ? known.WithOnly(added, before.Version + 1) : known.With(added, replacesAll);
@@ -34,13 +34,13 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
             if (read.FirstOrDefault(one => one.Via is null && one.Name == DataUse.Dataset(table.Name)) is not { } source) continue;
             if (transaction.DefinitionOf(table.Name)?.Origin is { } origin)
             {
-                var before = origin.IsCommitted ? await datasets.Log.Staged.ReadBaseAsync(transaction.Find(origin.Name)!, ct) : null;
-                var id = before is { IsDeleted: false } ? TableLineage.IdOf(before.Metadata) : source.Id;
+                var before = origin.IsCommitted ? await datasets.Log.ReadBaseAsync(transaction.Find(origin.Name)!, ct) : null;
+                var id = before?.State.Table is { } renamed ? TableLineage.IdOf(renamed.Metadata) : source.Id;
                 committed.Add(source with { Name = DataUse.Dataset(origin.Name), Id = id, Through = null });
             }
 
             // A temporary table outlives the rollback of the rows that it has read.
-            if (!TransactionScope.IsStaging)
+            if (datasets.Log.Committer is PublishingCommitter)
                 committed.AddRange(read.Where(one => one.Via is not null && one.Via == source.Id).Select(one => one with { Via = null }));
         }
 

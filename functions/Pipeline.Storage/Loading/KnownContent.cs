@@ -42,7 +42,7 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
     private ContentMatcher MatcherOf(DeltaSnapshot table, CancellationToken ct) =>
         new(table, async old => await Store.FindAsync(DatasetFolders.Container, $"{dataset}/{old.ShownName()}", ct) is null);
 
-    private DeltaAdd Describe(Delivery file) => TableCommitter.Describe(dataset, file.File);
+    private DeltaAdd Describe(Delivery file) => DeltaFiles.Describe(dataset, file.File);
 
     private bool IsUnchanged(DeltaSnapshot table, Delivery file)
     {

@@ -12,7 +12,7 @@ public sealed class FooterReader : IDisposable
     private const long CacheBytes = 64 << 20;
 
     private readonly IObjectStore _store;
-    private readonly MemoryCache _cache = new(new MemoryCacheOptions { SizeLimit = CacheBytes });
+    private readonly MemoryCache _cache;
 
     // This bounds how long memory has values that were deleted or erased, as for the results of queries.
     private static readonly TimeSpan s_lifetime = TimeSpan.FromHours(1);
@@ -23,15 +23,21 @@ public sealed class FooterReader : IDisposable
     public FooterReader(IObjectStore store)
     {
         ArgumentNullException.ThrowIfNull(store);
-        _store = store;
+        (_store, _cache) = (store, new MemoryCache(new MemoryCacheOptions { SizeLimit = CacheBytes }));
+        Chunks = InstanceMemory.Shared.Track(new ChunkCache(ChunkCache.DefaultBytes));
     }
+
+    private FooterReader(IObjectStore store, FooterReader shared) => (_store, _cache, Chunks) = (store, shared._cache, shared.Chunks);
 
     /// <summary>Creates the reader of an instance, which empties its caches regularly.</summary>
     internal FooterReader(IObjectStore store, TimeProvider time)
         : this(store) => _expiry = time.CreateTimer(_ => Expire(), null, s_lifetime, s_lifetime);
 
     /// <summary>The column chunks of the same files.</summary>
-    internal ChunkCache Chunks { get; init; } = InstanceMemory.Shared.Track(new ChunkCache(ChunkCache.DefaultBytes));
+    internal ChunkCache Chunks { get; init; }
+
+    /// <summary>A reader with this one's caches, over another view of the store. It must not be disposed.</summary>
+    internal FooterReader Over(IObjectStore store) => store == _store ? this : new(store, this);
 
     /// <summary>Reads a file's footer.</summary>
     /// <exception cref="CorruptParquetException">The file is no whole Parquet file, or uses what cannot be read.</exception>

@@ -39,6 +39,12 @@ internal sealed class AccessContext : IDisposable
     /// <summary>Whether the user is known to be an operator, without a lookup.</summary>
     public bool IsOperator { get; private init; }
 
+    /// <summary>
+    /// The transaction that the user works in; null for none. The store's guard has no parameter for it, and must see who owns a staged
+    /// table. Only checks of rights read it.
+    /// </summary>
+    public OpenTransaction? Transaction { get; set; }
+
     /// <summary>The admitted uses that read through views.</summary>
     public ConcurrentQueue<DataUse> Admitted { get; } = new();
 

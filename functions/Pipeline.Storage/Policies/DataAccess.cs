@@ -55,6 +55,9 @@ internal class DataAccess
     /// <summary>The rules that a store enforces.</summary>
     public static DataAccess Of(IObjectStore store) => IGuardedStore.Of(store)?.Access ?? Unrestricted;
 
+    /// <summary>The rights as a transaction sees them, with its staged tables and grants.</summary>
+    public virtual DataAccess In(OpenTransaction? transaction) => this;
+
     /// <summary>Whether the user may read a subject.</summary>
     public async Task<bool> AllowsAsync(string subject, CancellationToken ct) => (await FilterAsync([subject], one => one, ct)).Count > 0;
 

@@ -25,7 +25,6 @@ public sealed record DataFlow(string By, string? JobId, DataUse? Use)
     {
         if (Current?.JobId == jobId) return;
         s_current.Value = new DataFlow(OfJob(jobId), jobId, null);
-        if (TransactionScope.Current?.Job != jobId) TransactionScope.Leave();
     }
 
     /// <summary>Works for nobody, to the end of the asynchronous method that calls this.</summary>
@@ -39,7 +38,7 @@ public sealed record DataFlow(string By, string? JobId, DataUse? Use)
     }
 
     /// <summary>The same for work that comes back to it again and again.</summary>
-    internal static void Enter(DataFlow flow) => s_current.Value = flow;
+    internal static void Enter(DataFlow? flow) => s_current.Value = flow;
 
     /// <summary>The flow of a use of data.</summary>
     internal static DataFlow Of(DataUse use) => new(use.By, null, use) { IsConfidential = use.IsConfidential };

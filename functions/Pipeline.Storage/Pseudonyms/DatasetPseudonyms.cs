@@ -131,7 +131,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
             if (await store.FindAsync(DatasetFolders.Container, path, ct) is not { } file) continue; // Whoever reads it says so.
             if (!await IsDoneAsync(await footers.ReadAsync(file, ct), columns, ct)) file = await ReplaceAsync(file, path, columns, ct);
             if (file.Length == added[i].Size) continue;
-            var described = TableCommitter.Describe(dataset, file, await footers.ReadAsync(file, ct), []);
+            var described = DeltaFiles.Describe(dataset, file, await footers.ReadAsync(file, ct), []);
             added[i] = added[i] with
             {
                 Size = described.Size,

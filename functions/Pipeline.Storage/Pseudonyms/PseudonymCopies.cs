@@ -86,7 +86,7 @@ internal sealed class PseudonymCopies(
         var target = DatasetUploads.PseudonymisedName(path, $"copy {file.ModificationTime} {ring.Last} {string.Join(',', columns)}");
         var written = await store.FindAsync(DatasetFolders.Container, target, ct) ?? await WriteAsync(path, target, columns, ring, ct);
         var partition = file.PartitionValues.Select(value => (value.Key, value.Value));
-        var described = TableCommitter.Describe(dataset, written, await footers.ReadAsync(written, ct), partition);
+        var described = DeltaFiles.Describe(dataset, written, await footers.ReadAsync(written, ct), partition);
         return await FileOrigin.MoveAsync(store, dataset, described, file, ct);
     }
 

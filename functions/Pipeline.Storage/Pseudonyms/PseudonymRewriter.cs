@@ -41,17 +41,12 @@ public sealed class PseudonymRewriter(
     private async Task FenceAsync(string dataset, CancellationToken ct)
     {
         var fence = new DeltaAction { Txn = new DeltaTransaction { AppId = AppId } };
-        while (await listing.Log.FindLastAsync(dataset, ct) is var last and not { IsDeleted: true })
+        while (await listing.Log.FindStateAsync(dataset, ct) is var state and not NameState.Marked)
         {
-            if (last is not null)
-            {
-                if (await listing.Log.TryCommitAsync(dataset, last, "SET TBLPROPERTIES", [fence], ct) is not null) return;
-            }
-            else if (await tables.Deletion.MarkAsync(dataset, null, DeletionScope.Entries, ct) is { } marked)
-            {
-                await tables.Deletion.RemoveAsync(marked, ct);
-                return;
-            }
+            var result = state.Table is { } table
+                ? await listing.Log.Committer.TryCommitAsync(dataset, table, "SET TBLPROPERTIES", [fence], ct)
+                : await tables.Deletion.TryDeleteAsync(dataset, null, DeletionScope.Entries, ct);
+            if (result is CommitResult.Committed) return;
         }
     }
 
@@ -88,7 +83,7 @@ public sealed class PseudonymRewriter(
                 if (time.GetElapsedTime(began) > most) return pending.Count - index;
                 var target = DatasetUploads.PseudonymisedName(from.Path, $"{from.ETag} {generation} {string.Join(',', setting.Columns)}");
                 var made = await store.FindAsync(DatasetFolders.Container, target, ct) ?? await pseudonyms.ReplaceAsync(from, target, setting.Columns, ct);
-                added.Add(await FileOrigin.MoveAsync(store, dataset, TableCommitter.Describe(dataset, made, await footers.ReadAsync(made, ct), file.PartitionValues.Select(p => (p.Key, p.Value))), file, ct));
+                added.Add(await FileOrigin.MoveAsync(store, dataset, DeltaFiles.Describe(dataset, made, await footers.ReadAsync(made, ct), file.PartitionValues.Select(p => (p.Key, p.Value))), file, ct));
             }
 
             await tables.CommitAsync(dataset, now => now is null || pending.Exists(p => !now.Files.ContainsKey(p.File.Key)) ? null : new TableChange("UPDATE")

@@ -48,7 +48,7 @@ internal sealed class ConflictCheck(DatasetCatalog catalog, TransactionRecord re
     private async Task<bool> ConflictsAsync(DeltaSnapshot latest, IReadOnlyList<DeltaAction> others, CancellationToken ct)
     {
         // Two loads of one file conflict, and a renamed table would lose a position.
-        var positions = others.Select(action => action.Txn?.AppId).OfType<string>().Where(app => app != TableLocks.AppId).ToHashSet();
+        var positions = others.Select(action => action.Txn?.AppId).OfType<string>().Where(app => !NameState.IsLock(app)).ToHashSet();
         if ((commit.Drops && positions.Count > 0) || commit.Actions.Any(action => positions.Contains(action.Txn?.AppId ?? ""))) return true;
         if (commit.Drops)
             return others.Any(action => action is { Add.DataChange: true } or { Remove.DataChange: true } or { MetaData: not null });

@@ -43,7 +43,7 @@ internal sealed class RelationMoves(
 
     private async Task MoveHistoryAsync(SquashedCommit old, SquashedCommit moved, CancellationToken ct)
     {
-        var committed = await _log.Staged.ReadBaseAsync(old.Table, ct);
+        var committed = await _log.ReadBaseAsync(old.Table, ct);
         var (table, first) = old.Replaces ? await TableReplacement.OwnVersionsAsync(_log, committed, ct) : (committed, 0);
         var copy =
             new TableCopy(catalog, table, moved.Table.Name, record.Id) { FirstVersion = first, Deferred = old.Replaces ? table : null };
@@ -62,7 +62,7 @@ internal sealed class RelationMoves(
 
     private async Task AppendAsync(SquashedCommit to, DeltaCommitInfo info, List<DeltaAction> actions, CancellationToken ct)
     {
-        var commit = new StagedCommit(to.Table.Name, record.Id, TransactionScope.NewId());
+        var commit = new StagedCommit(to.Table.Name, record.Id, TransactionId.New());
         record = await _log.Transactions.TryAppendAsync(record, commit, [new() { CommitInfo = info }, .. actions], ct)
             ?? throw TransactionStore.Ended();
     }

@@ -18,7 +18,7 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
     public bool Replaces { get; private init; }
 
     /// <summary>Whether the name has no table afterwards.</summary>
-    public bool Drops => Metadata?.Configuration.ContainsKey(TableRules.Deleted) == true;
+    public bool Drops => DeletionMark.Of(Metadata) is not null;
 
     public List<DeltaAdd> Added => [.. Actions.Select(action => action.Add).OfType<DeltaAdd>()];
 
@@ -32,7 +32,6 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
         var all = commits.SelectMany(actions => actions).ToList();
         var metadata = all.FindLast(action => action.MetaData is not null);
         var protocol = all.FindLast(action => action.Protocol is not null);
-        var drops = metadata?.MetaData!.Configuration.ContainsKey(TableRules.Deleted) == true;
         var files = new NetFiles(convertsFiles: commits.Count > 1 && Converts(all));
         foreach (var action in all)
         {
@@ -40,15 +39,16 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
             if (action.Add is { } added) files.Add(added);
         }
 
-        if (drops)
+        if (DeletionMark.Of(metadata?.MetaData) is { } staged)
         {
             files.RemoveAdded();
-            var view = StagedViews.Of(metadata!.MetaData);
-            var marker = TableDeletion.WithScope(metadata.MetaData!, ScopeOf(table, view, metadata.MetaData!));
+            var view = StagedViews.Of(staged);
+            var mark = new DeletionMark(ScopeOf(table, view, staged)) { RemovesLog = staged.RemovesLog };
+            var marker = metadata!.MetaData! with { Configuration = mark.ToProperties() };
             return new SquashedCommit(table, "DELETE", [protocol!, new() { MetaData = marker }, .. files.Actions]) { View = view };
         }
 
-        var lastDrop = commits.FindLastIndex(own => own.Exists(one => one.MetaData?.Configuration.ContainsKey(TableRules.Deleted) == true));
+        var lastDrop = commits.FindLastIndex(own => own.Exists(one => DeletionMark.Of(one.MetaData) is not null));
         var operations = commits.Skip(lastDrop + 1).Select(actions => actions[0].CommitInfo!.Operation!).Distinct().ToList();
         var positions = commits.Skip(lastDrop + 1).SelectMany(actions => actions).Where(action => action.Txn is not null)
             .Reverse().DistinctBy(action => action.Txn!.AppId);
@@ -65,10 +65,10 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
 
     private static bool Converts(List<DeltaAction> actions) => actions.Exists(action => action.Add?.DataChange == false);
 
-    private static DeletionScope ScopeOf(StagedTable table, ViewDefinition? view, DeltaMetadata mark) => (table, view) switch
+    private static DeletionScope ScopeOf(StagedTable table, ViewDefinition? view, DeletionMark mark) => (table, view) switch
     {
         ({ IsReserved: false }, not null) => DeletionScope.Table,
-        ({ IsReserved: false }, _) when mark.Configuration[TableRules.Deleted] == nameof(DeletionScope.Renamed) => DeletionScope.Renamed,
+        ({ IsReserved: false }, _) when mark.Scope == DeletionScope.Renamed => DeletionScope.Renamed,
         ({ IsReserved: false } or { View: not null }, null) => DeletionScope.Folder,
         _ => DeletionScope.Log,
     };

@@ -14,7 +14,7 @@ internal sealed record StagedGrant(string Job, AccessStatement Statement, Identi
 }
 
 /// <summary>
-/// Stages GRANT, REVOKE and ALTER … OWNER TO. The grants are stored apart from the logs, so they cannot change at the same moment. What
+/// Commits the staged GRANT, REVOKE and ALTER … OWNER TO. The grants are stored apart from the logs, so they cannot change at the same moment. What
 /// takes a right away therefore precedes the decision, and what gives one follows the new versions. A crash between leaves fewer rights.
 /// </summary>
 internal sealed class StagedGrants(DatasetCatalog catalog)
@@ -22,20 +22,6 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
     /// <summary>Those of a transaction, with the names that their tables have now, and without those of dropped tables.</summary>
     public static List<StagedGrant> Of(TransactionRecord record) =>
         [.. record.Grants.Select(one => Follow(record, one).Current).OfType<StagedGrant>()];
-
-    /// <summary>Stages the running statement, unless an earlier attempt has.</summary>
-    public async Task AddAsync(AccessStatement statement, CancellationToken ct)
-    {
-        while (await catalog.Log.Staged.RunningAsync(ct) is var record && record.Grants.All(grant => grant.Job != record.RunningJob))
-        {
-            var grant = new StagedGrant(record.RunningJob!, statement, await AccessContext.FindUserAsync(ct), record.Commits.Count)
-            {
-                TableId = (await FindUnchangedAsync(record, statement.On, ct))?.Metadata.Id,
-            };
-            TransactionScope.Current!.Keep(
-                await catalog.Log.Transactions.TryWriteAsync(record with { Grants = [.. record.Grants, grant] }, ct));
-        }
-    }
 
     /// <summary>Takes away the rights that the statements take away.</summary>
     /// <exception cref="StorageException">Another session has dropped or renamed one of their tables.</exception>
@@ -102,10 +88,6 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
         var endsFree = statement.On.Type == SecurableType.Table && record.DefinitionOf(name)?.Effect == StagedEffect.Drops;
         if (endsFree && record.Find(name) is { IsReserved: true, View: null }) return [];
         // What the transaction drops can be found only outside it.
-        using var scope = endsFree ? null : TransactionScope.Enter(record);
-        return await catalog.Access.RestrictAsync(statement, $"{job}~{name}", ct);
+        return await catalog.Access.In(endsFree ? null : OpenTransaction.ForReading(record)).RestrictAsync(statement, $"{job}~{name}", ct);
     }
-
-    private async Task<DeltaSnapshot?> FindUnchangedAsync(TransactionRecord record, Securable on, CancellationToken ct) =>
-        on.Type == SecurableType.Table && record.Find(on.Name) is null ? await catalog.Log.FindAsync(on.Name, ct) : null;
 }

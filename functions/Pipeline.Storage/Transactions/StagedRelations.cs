@@ -3,26 +3,28 @@ using Pipeline.Sql;
 namespace Pipeline.Storage;
 
 /// <summary>Stages views, drops and renames. A statement may run twice.</summary>
-internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing listing, TimeProvider time)
+internal sealed class StagedRelations(DatasetCatalog catalog, StagingCommitter committer, TableDeletion deletion)
 {
     private readonly DeltaLog _log = catalog.Log;
-    private readonly TableDeletion _deletion = new(catalog.Store, listing, time);
 
     /// <summary>Whether a table is only its log and its data files, so that it can give up or take over a name in a transaction.</summary>
-    public async Task<bool> IsMovableAsync(DeltaSnapshot table, CancellationToken ct) =>
+    public static async Task<bool> IsMovableAsync(IObjectStore store, DeltaSnapshot table, CancellationToken ct) =>
         Relation.Of(table) is DeltaTable or RefreshedView && TableCopy.IsPossible(table) && table.Protocol.MinReaderVersion == 1
-        && !table.Transactions.Keys.Any(IsOfStream) && (await TableCopy.SettingsOfAsync(catalog.Store, table.Dataset, ct)).Count == 0;
+        && !table.Transactions.Keys.Any(IsOfStream) && (await TableCopy.SettingsOfAsync(store, table.Dataset, ct)).Count == 0;
 
     /// <summary>Whether an application transaction in a log is a stream's position, of Pipeline or of another engine.</summary>
-    public static bool IsOfStream(string app) => app is not (TableLocks.AppId or PseudonymRewriter.AppId) && !FileRecords.IsRecord(app)
+    public static bool IsOfStream(string app) => app != PseudonymRewriter.AppId && !NameState.IsLock(app) && !FileRecords.IsRecord(app)
         && !app.StartsWith(TableRules.CreatedByJob, StringComparison.Ordinal)
         && !app.StartsWith(TableCopy.AppId, StringComparison.Ordinal) && !app.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal);
+
+    /// <inheritdoc cref="StagingCommitter.RunningAsync"/>
+    public Task<TransactionRecord> RunningAsync(CancellationToken ct) => committer.RunningAsync(ct);
 
     /// <summary>Creates or replaces a view.</summary>
     public async Task DefineViewAsync(string name, ViewDefinition view, CancellationToken ct)
     {
         // A view that is replaced after its rename still needs the grants of its old name.
-        var origin = (await _log.Staged.RunningAsync(ct)).DefinitionOf(name)?.Origin;
+        var origin = (await RunningAsync(ct)).DefinitionOf(name)?.Origin;
         await StageViewAsync(name, view, origin, ct);
     }
 
@@ -33,18 +35,18 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(name), ct);
         while (await _log.FindAsync(name, ct) is { } table)
         {
-            var actions = TableDeletion.ActionsAfter(table, scope);
-            if (await _log.TryCommitAsync(name, table, "DELETE", actions, ct) is not null) return;
+            var actions = DeletionMark.After(table, scope).ToActions();
+            if (await committer.TryCommitAsync(name, table, "DELETE", actions, ct) is CommitResult.Committed) return;
         }
 
-        await StageAsync(name, "DELETE", TableDeletion.Actions(DeletionScope.Folder), null, ct);
+        await StageAsync(name, "DELETE", new DeletionMark(DeletionScope.Folder).ToActions(), null, ct);
     }
 
     /// <summary>Renames a table or a view. The COMMIT copies a table's history, and what is deferred here.</summary>
     public async Task RenameAsync(string name, string newName, CancellationToken ct, params DeltaAction[] marks)
     {
         if (await HasStagedAsync(name, ct)) return;
-        var record = await _log.Staged.RunningAsync(ct);
+        var record = await RunningAsync(ct);
         var relation = await catalog.Relations.FindAsync(name, ct);
         if (relation.Table is not { } table)
         {
@@ -56,17 +58,17 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         // An empty commit pins the version that is copied, so that the COMMIT notices any later writer.
         while (!table.IsStaged)
         {
-            table = await _log.TryCommitAsync(name, table, "WRITE", [], ct) ?? await _log.FindAsync(name, ct)
-                ?? throw TransactionStore.Conflict(name);
+            table = await committer.TryCommitAsync(name, table, "WRITE", [], ct) is CommitResult.Committed(var pinned)
+                ? pinned : await _log.FindAsync(name, ct) ?? throw TransactionStore.Conflict(name);
         }
 
         // A committed table that moves to a free name may be about to be swapped out and dropped. One with marks commits next.
-        record = await _log.Staged.RunningAsync(ct);
+        record = await RunningAsync(ct);
         var mayDefer = marks is [] && DeferredCopyStore.Defers(catalog.Store)
             && record.DefinitionOf(name) is null && record.Find(newName) is null or { IsReserved: true };
         var copy = new TableCopy(catalog, table, newName, record.Id)
         {
-            Deferred = mayDefer ? await _log.Staged.ReadBaseAsync(record.Find(name)!, ct) : null,
+            Deferred = mayDefer ? await _log.ReadBaseAsync(record.Find(name)!, ct) : null,
         };
         if (!mayDefer) await copy.CopyLatestFilesAsync(ct);
         await StageAsync(newName, "CLONE", [.. await copy.PrepareLatestAsync(ct), .. marks], record.OriginOf(name), ct);
@@ -75,20 +77,10 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         await DropAsync(name, ct, DeletionScope.Renamed);
     }
 
-    /// <summary>Frees the names that were reserved for commits which will never be published.</summary>
-    public Task ReleaseAsync(IEnumerable<StagedTable> tables, CancellationToken ct) =>
-        Concurrent.ForEachAsync(tables.Where(table => table.IsReserved), async table =>
-        {
-            var scope = table.HasCopiedSettings ? DeletionScope.Copy : DeletionScope.Log;
-            if (await _log.FindHeadAsync(table.Name, ct) is { } head && head.Metadata.Id == table.Id
-                && await _deletion.MarkAsync(table.Name, head, scope, ct) is { } marked)
-                await _deletion.RemoveAsync(marked, ct);
-        }, ct);
-
     private async Task StageViewAsync(string name, ViewDefinition view, RenameOrigin? origin, CancellationToken ct)
     {
         await new ViewIndex(catalog.Store).AddViewAsync(name, ct);
-        await StageAsync(name, "CREATE VIEW", StagedViews.ActionsOf(view), origin, ct);
+        await StageAsync(name, "CREATE VIEW", StagedViews.MarkOf(view).ToActions(), origin, ct);
     }
 
     private async Task StageAsync(
@@ -97,13 +89,12 @@ internal sealed class StagedRelations(DatasetCatalog catalog, DatasetListing lis
         List<DeltaAction> commit = [new() { CommitInfo = _log.InfoOf(null, operation) }, .. actions];
         while (!await HasStagedAsync(name, ct))
         {
-            var last = await _log.FindLastAsync(name, ct);
-            if (last is { IsDeleted: false }) throw TransactionStore.Conflict(name);
-            if (last is not null && !StagedLog.IsVacant(last)) await _deletion.FinishAsync(last, ct);
-            else await catalog.Names.CreateAsync(name, () => _log.Staged.TryStageOnVacantAsync(name, commit, origin, ct), ct);
+            var state = await _log.FindStateAsync(name, ct);
+            if (committer.MayCreate(state)) await catalog.Names.CreateAsync(name, () => committer.TryCreateAsync(name, commit, origin, ct), ct);
+            else await deletion.FinishAsync(state as NameState.Marked ?? throw TransactionStore.Conflict(name), ct);
         }
     }
 
     private async Task<bool> HasStagedAsync(string name, CancellationToken ct) =>
-        await _log.Staged.RunningAsync(ct) is var record && record.DefinitionOf(name)?.Job == record.RunningJob;
+        await RunningAsync(ct) is var record && record.DefinitionOf(name)?.Job == record.RunningJob;
 }

@@ -6,15 +6,13 @@ namespace Pipeline.Storage;
 /// <summary>A staged view is a commit that says that its name has no table, and holds the definition. The COMMIT writes its file.</summary>
 internal sealed class StagedViews(IObjectStore store, DeltaLog log)
 {
-    public const string Setting = "pipeline.stagedView";
+    /// <summary>The mark that stages a view.</summary>
+    public static DeletionMark MarkOf(ViewDefinition view) =>
+        new(DeletionScope.Table) { View = JsonSerializer.Serialize(view, JsonSerializerOptions.Web) };
 
-    /// <summary>The actions that stage a view.</summary>
-    public static IReadOnlyList<DeltaAction> ActionsOf(ViewDefinition view) =>
-        TableDeletion.Actions(DeletionScope.Table, (Setting, JsonSerializer.Serialize(view, JsonSerializerOptions.Web)));
-
-    /// <summary>The view of a staged commit; null if it has none.</summary>
-    public static ViewDefinition? Of(DeltaMetadata? metadata) => metadata?.Configuration.GetValueOrDefault(Setting) is { } json
-        ? JsonSerializer.Deserialize<ViewDefinition>(json, JsonSerializerOptions.Web) : null;
+    /// <summary>The view of a staged mark; null if it has none.</summary>
+    public static ViewDefinition? Of(DeletionMark mark) =>
+        mark.View is { } json ? JsonSerializer.Deserialize<ViewDefinition>(json, JsonSerializerOptions.Web) : null;
 
     /// <summary>The value of <see cref="StagedTable.View"/>.</summary>
     public async Task<string?> VersionOfAsync(string name, CancellationToken ct) =>

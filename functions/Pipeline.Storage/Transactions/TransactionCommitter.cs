@@ -4,10 +4,10 @@ namespace Pipeline.Storage;
 /// Commits a transaction. One table needs only its Delta commit. Several are checked and locked in the order of their names. Then one write
 /// of the record decides, and their commits are published.
 /// </summary>
-internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListing listing, TimeProvider time, Transactions transactions)
+internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider time, Transactions transactions)
 {
     private readonly TransactionStore _records = catalog.Log.Transactions;
-    private readonly TableLocks _locks = catalog.Log.Locks;
+    private readonly TransactionPublisher _publisher = new(catalog.Log) { OnPublished = CommitTracker.MarkCommitted };
 
     /// <summary>Commits an open transaction.</summary>
     /// <exception cref="StorageException">It has a conflict, and was rolled back. After other errors, it may have committed.</exception>
@@ -44,7 +44,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
     /// <summary>Completes a transaction that has decided to commit, and whose host may have died.</summary>
     public async Task RecoverAsync(TransactionRecord record, CancellationToken ct)
     {
-        var commits = await Concurrent.SelectAsync(record.Tables, table => _locks.ReadAsync(record, table.Name, ct), ct);
+        var commits = await Concurrent.SelectAsync(record.Tables, table => _records.SquashAsync(record, table.Name, ct), ct);
         await FinishAsync(record, [.. commits.OfType<SquashedCommit>()], warnings: [], ct);
     }
 
@@ -53,7 +53,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         var checks = new List<ConflictCheck>();
         foreach (var table in record.Tables.OrderBy(table => table.Name, StringComparer.Ordinal))
         {
-            var commit = await _locks.ReadAsync(record, table.Name, ct) ?? throw TransactionStore.Conflict(table.Name);
+            var commit = await _records.SquashAsync(record, table.Name, ct) ?? throw TransactionStore.Conflict(table.Name);
             var check = new ConflictCheck(catalog, record, commit);
             await check.CheckFilesAsync(ct);
             await check.CheckLatestAsync(ct);
@@ -69,12 +69,12 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
     {
         try
         {
-            var bin = new RecycleBin(catalog, listing, time);
+            var bin = new RecycleBin(catalog, time);
             var prepared = await new RelationMoves(catalog, bin, record, commits, warnings).PrepareAsync(ct);
             foreach (var name in prepared.Commits.Skip(record.Commits.Count).Select(commit => commit.Table))
             {
                 commits[commits.FindIndex(commit => commit.Table.Name == name)] =
-                    await _locks.ReadAsync(prepared, name, ct) ?? throw TransactionStore.Conflict(name);
+                    await _records.SquashAsync(prepared, name, ct) ?? throw TransactionStore.Conflict(name);
             }
 
             return prepared;
@@ -92,7 +92,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         Concurrent.ForEachAsync(record.Reads.Where(read => record.Find(read.Name) is not { IsReserved: false }), async read =>
         {
             var latest = await catalog.Log.FindAsync(read.Name, ct);
-            if (latest is not null && TableLocks.IsLock(latest)) throw TransactionStore.Conflict(read.Name);
+            if (latest?.State is NameState.Prepared) throw TransactionStore.Conflict(read.Name);
             await read.EnsureHoldsAsync(catalog.Log, latest, ct);
         }, ct);
 
@@ -100,16 +100,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         TransactionRecord record, List<ConflictCheck> checks, List<string> warnings, CancellationToken ct)
     {
         record = await _records.TryWriteAsync(record with { State = TransactionState.Committing }, ct) ?? throw TransactionStore.Ended();
-        foreach (var check in checks)
-        {
-            var isWritten = false;
-            while (!isWritten)
-            {
-                var latest = await check.CheckLatestAsync(ct);
-                isWritten = check.Commit.Table.IsReserved || await (record.IsOneCommit()
-                    ? _locks.TryPublishAsync(record, check.Commit, latest, ct) : _locks.TryLockAsync(record, latest, ct));
-            }
-        }
+        foreach (var check in checks) await LockOrPublishAsync(record, check, ct);
 
         // A transaction that only reads has seen one moment, as each of its statements has checked.
         if (record is { Tables: [], Grants: [] } || record.IsOneCommit()) return record;
@@ -120,11 +111,23 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         return record;
     }
 
+    // A reservation is a lock already.
+    private async Task LockOrPublishAsync(TransactionRecord record, ConflictCheck check, CancellationToken ct)
+    {
+        while (await check.CheckLatestAsync(ct) is var latest && !check.Commit.Table.IsReserved)
+        {
+            var result = record.IsOneCommit()
+                ? await _publisher.TryPublishAsync(record, check.Commit, latest, ct)
+                : await catalog.Log.Transitions.TryPrepareAsync(latest, record, ct);
+            if (result is CommitResult.Committed) return;
+        }
+    }
+
     private async Task FinishAsync(TransactionRecord record, List<SquashedCommit> commits, List<string> warnings, CancellationToken ct)
     {
         foreach (var commit in record.State == TransactionState.Committed ? commits : [])
         {
-            if (await _locks.PublishAsync(record, commit, ct)) continue;
+            if (await _publisher.PublishAsync(record, commit, ct)) continue;
             warnings.Add($"Another engine has rewritten files of '{commit.Table.Name}' during the COMMIT. "
                 + "The transaction's changes to that table are lost, and those to its other tables stand. Repeat the lost ones.");
         }
@@ -134,9 +137,9 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, DatasetListin
         await Concurrent.ForEachAsync(commits, async commit =>
         {
             var table = await catalog.Log.FindHeadAsync(commit.Table.Name, ct);
-            if (table?.Metadata.Id == commit.Table.Id) await listing.Upkeep.CheckpointAsync(table, ct);
+            if (table?.Metadata.Id == commit.Table.Id) await catalog.Listing.Upkeep.CheckpointAsync(table, ct);
             if (commit.Drops && table?.Metadata.Id == commit.Metadata!.Id)
-                await new TableDeletion(catalog.Store, listing, time).RemoveAsync(table, ct);
+                await new TableDeletion(catalog.Store, catalog.Listing, time).RemoveAsync(table, ct);
             if (commit is { Drops: false, Table.View: not null } && table?.Metadata.Id == commit.Metadata!.Id)
                 await new StagedViews(catalog.Store, catalog.Log).DeleteReplacedAsync(commit.Table, ct);
         }, ct);

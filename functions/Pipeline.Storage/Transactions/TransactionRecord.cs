@@ -26,7 +26,7 @@ internal enum TransactionState
 /// <param name="Pseudonyms">The ETag of its pseudonym settings; null without any.</param>
 internal sealed record StagedTable(string Name, string Id, long Version, string? Pseudonyms)
 {
-    /// <summary>Whether the name had no table, so that the version is one of the <see cref="NameReservations"/>.</summary>
+    /// <summary>Whether the name had no table, so that the version is a reservation.</summary>
     public bool IsReserved { get; init; }
 
     /// <summary>Whether a rename has copied settings to the name, which a rollback must delete.</summary>

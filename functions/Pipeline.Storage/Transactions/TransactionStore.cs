@@ -76,6 +76,11 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
         return read.Contains(null) ? null : [.. read.OfType<List<DeltaAction>>()];
     }
 
+    /// <summary>All that a transaction changes about a table; null if its staged commits were deleted.</summary>
+    public async Task<SquashedCommit?> SquashAsync(TransactionRecord record, string dataset, CancellationToken ct) =>
+        record.Find(dataset) is { } table && await ReadAsync(record, record.CommitsOf(dataset), ct) is { } commits
+            ? SquashedCommit.Of(table, commits) : null;
+
     /// <summary>Deletes staged commits that will never be published, with the data files that their jobs have written.</summary>
     public Task DiscardAsync(TransactionRecord record, IEnumerable<StagedCommit> commits, CancellationToken ct) =>
         Concurrent.ForEachAsync(commits, async commit =>

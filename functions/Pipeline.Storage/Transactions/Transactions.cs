@@ -2,18 +2,15 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>Begins and ends transactions over tables. <see cref="StagedLog"/> is how their statements read and write.</summary>
-internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listing, TimeProvider time)
+/// <summary>Begins and ends transactions over tables. Their statements use <see cref="DatasetCatalog.In"/>.</summary>
+internal sealed class Transactions(DatasetCatalog catalog, TimeProvider time)
 {
     // Shorter than the two days after which a vacuum deletes the files that no commit has.
     private static readonly TimeSpan s_idleTimeout = TimeSpan.FromDays(1);
 
     private readonly TransactionStore _records = catalog.Log.Transactions;
 
-    /// <summary>Stages what happens to names.</summary>
-    public StagedRelations Relations => new(catalog, listing, time);
-
-    private TransactionCommitter Committer => new(catalog, listing, time, this);
+    private TransactionCommitter Committer => new(catalog, time, this);
 
     /// <summary>A user's transaction; null if it has ended, or is another's.</summary>
     public async Task<TransactionRecord?> FindAsync(string id, string? owner, CancellationToken ct) =>
@@ -27,12 +24,11 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
     /// <exception cref="StorageException">They conflict with it.</exception>
     public async Task<TransactionRecord> RebaseAsync(TransactionRecord record, CancellationToken ct)
     {
-        TransactionScope.Leave();
         var tables = await Concurrent.SelectAsync(record.Tables, async table =>
         {
             if (table.IsReserved || record.DefinitionOf(table.Name) is not null) return table;
             if ((await catalog.Log.FindAsync(table.Name, ct))?.Version == table.Version) return table;
-            var commit = await catalog.Log.Locks.ReadAsync(record, table.Name, ct) ?? throw TransactionStore.Conflict(table.Name);
+            var commit = await _records.SquashAsync(record, table.Name, ct) ?? throw TransactionStore.Conflict(table.Name);
             return table with { Version = (await new ConflictCheck(catalog, record, commit).CheckLatestAsync(ct)).Version };
         }, ct);
         return tables.SequenceEqual(record.Tables) ? record : await WriteAsync(record with { Tables = tables }, ct);
@@ -68,7 +64,7 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
             SavepointStack = stack,
         }, ct);
         await _records.DiscardAsync(record, record.Commits.Skip(kept.Count), ct);
-        await Relations.ReleaseAsync(record.Tables.Except(undone.Tables), ct);
+        await ReleaseNamesAsync(record.Tables.Except(undone.Tables), ct);
         return undone;
     }
 
@@ -95,9 +91,9 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
             else if (await _records.TryWriteAsync(record with { State = TransactionState.Aborted }, ct) is { } aborted)
             {
                 foreach (var table in record.Tables.Where(_ => record.State != TransactionState.Open))
-                    await catalog.Log.FindLastAsync(table.Name, ct); // Releases its lock.
+                    await catalog.Log.FindStateAsync(table.Name, ct); // Releases its lock.
                 await _records.DiscardAsync(aborted, aborted.Commits, ct);
-                await Relations.ReleaseAsync(aborted.Tables, ct);
+                await ReleaseNamesAsync(aborted.Tables, ct);
                 await _records.DeleteAsync(aborted, ct);
             }
         }
@@ -124,6 +120,15 @@ internal sealed class Transactions(DatasetCatalog catalog, DatasetListing listin
     /// <exception cref="StorageException">Another writer has changed or deleted it since it was read.</exception>
     public async Task<TransactionRecord> WriteAsync(TransactionRecord record, CancellationToken ct) =>
         await _records.TryWriteAsync(record, ct) ?? throw TransactionStore.Ended();
+
+    // Frees the names that were reserved for commits which will never be published.
+    private Task ReleaseNamesAsync(IEnumerable<StagedTable> tables, CancellationToken ct) =>
+        Concurrent.ForEachAsync(tables.Where(table => table.IsReserved), async table =>
+        {
+            var scope = table.HasCopiedSettings ? DeletionScope.Copy : DeletionScope.Log;
+            if (await catalog.Log.FindHeadAsync(table.Name, ct) is { } head && head.Metadata.Id == table.Id)
+                await new TableDeletion(catalog.Store, catalog.Listing, time).TryDeleteAsync(table.Name, head, scope, ct);
+        }, ct);
 
     private static int IndexOf(TransactionRecord record, string savepoint) =>
         record.SavepointStack.ToList().FindLastIndex(one => one.Name == savepoint) is >= 0 and var index ? index

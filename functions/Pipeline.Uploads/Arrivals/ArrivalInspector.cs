@@ -35,8 +35,9 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
     private async Task<ArrivalFolder?> ReadAsync(string dataset, CancellationToken ct)
     {
         var stored = await UnloadedList.ReadAsync(Store, dataset, ct);
-        var table = await catalog.RecoverAsync(dataset, ct);
-        if (table is { IsDeleted: true }) return null;
+        var state = await catalog.RecoverAsync(dataset, ct);
+        if (state is NameState.Marked) return null;
+        var table = state.Table;
         return new ArrivalFolder
         {
             Now = catalog.Time.GetUtcNow(),

@@ -70,7 +70,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         var copied = await Concurrent.SelectAsync([.. files.Where(file => !DatasetUploads.IsRenamed(file.Path))], DescribeAsync, ct);
         var copies = copied.DistinctBy(copy => copy.Name).ToDictionary(copy => copy.Name);
         var table = folder.Table ?? await tables.AdoptOnlyAsync(folder.Dataset, files, copies, ct);
-        var unknown = files.Where(file => !DatasetUploads.IsKnown(table, TableCommitter.Describe(folder.Dataset, file))).ToList();
+        var unknown = files.Where(file => !DatasetUploads.IsKnown(table, DeltaFiles.Describe(folder.Dataset, file))).ToList();
         if (unknown.Count == 0) return;
         var known =
             await new KnownContent(catalog, tables, folder.Dataset).SettleAsync([.. copied.IntersectBy(unknown, one => one.File)], ct);
@@ -109,7 +109,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
     // Real values must not stay, in the file or in its error.
     private async Task DeleteRejectedAsync(ArrivalFolder folder, ObjectInfo file, CancellationToken ct)
     {
-        if (DatasetUploads.IsKnown(await tables.FindLogAsync(folder.Dataset, ct), TableCommitter.Describe(folder.Dataset, file))) return;
+        if (DatasetUploads.IsKnown(await tables.FindLogAsync(folder.Dataset, ct), DeltaFiles.Describe(folder.Dataset, file))) return;
         var entry = new UnloadedEntry(DatasetUploads.ShownName(file.Path), file.ETag, UnloadedCause.Rejected, folder.Now);
         await UnloadedList.AddAsync(Store, folder.Dataset, [entry with { IsDeleted = true }], ct);
         await Store.DeleteAsync(file.Container, file.Path, ct);
@@ -124,7 +124,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
             Revision = LoadOptions.RevisionOf(folder.Table),
         });
         await UnloadedList.AddAsync(Store, folder.Dataset, entries, ct);
-        var files = rejected.ConvertAll(one => TableCommitter.Describe(folder.Dataset, one.File));
+        var files = rejected.ConvertAll(one => DeltaFiles.Describe(folder.Dataset, one.File));
         if (!files.Exists(file => folder.Table?.Files.ContainsKey(file.Key) == true)) return;
         await tables.CommitAsync(folder.Dataset, table =>
         {

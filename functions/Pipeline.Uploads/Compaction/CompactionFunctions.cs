@@ -65,12 +65,12 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
 
     internal Task RemoveEmptyFoldersAsync(CancellationToken ct) => EmptyFolders.RemoveAsync(datasets.Store, ct);
 
-    internal Task ExpireTransactionsAsync(CancellationToken ct) => new Transactions(datasets, listing, time).ExpireAsync(ct);
+    internal Task ExpireTransactionsAsync(CancellationToken ct) => new Transactions(datasets, time).ExpireAsync(ct);
 
     internal Task ExpireTemporaryTablesAsync(CancellationToken ct) => TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), ct);
 
     internal Task ExpireDroppedTablesAsync(NameCursor cursor, CancellationToken ct) =>
-        new RecycleBin(datasets, listing, time).ExpireAsync(ct, cursor);
+        new RecycleBin(datasets, time).ExpireAsync(ct, cursor);
 
     internal Task ExpireVacantLogsAsync(NameCursor cursor, CancellationToken ct) =>
         new TableDeletion(datasets.Store, listing, time).ExpireAsync(datasets.Relations, ct, cursor);

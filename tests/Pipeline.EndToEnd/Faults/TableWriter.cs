@@ -29,7 +29,7 @@ internal static class TableWriter
             duck.Write($"SELECT {id} AS id", local);
             await using var content = File.OpenRead(local);
             var file = await objects.WriteAsync("datasets", $"d/{first}~{id:x12}-0.parquet", content, WriteCondition.None, default);
-            var add = TableCommitter.Describe("d", file, await footers.ReadAsync(file, default), []);
+            var add = DeltaFiles.Describe("d", file, await footers.ReadAsync(file, default), []);
             await tables.CommitAsync("d", _ => new TableChange("WRITE") { Added = [add], Columns = [new("id", "INTEGER")] }, default);
             Console.WriteLine($"added {id}");
         }

@@ -215,7 +215,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         async Task ExpireAsync(int days)
         {
             _cluster.Clock.Advance(TimeSpan.FromDays(days));
-            await new RecycleBin(host.Get<DatasetCatalog>(), host.Get<DatasetListing>(), _cluster.Clock).ExpireAsync(default);
+            await new RecycleBin(host.Get<DatasetCatalog>(), _cluster.Clock).ExpireAsync(default);
             await host.Get<TableCommitter>().Deletion.ExpireAsync(host.Get<DatasetCatalog>().Relations, default);
         }
     }

@@ -55,7 +55,6 @@ public sealed class RenameTableTests : IDisposable
         var seen = new HashSet<long?>();
         _t.Store.After = async _ =>
         {
-            TransactionScope.Leave(); // The callback runs within the rename.
             var version = (await other.FindAsync("u", default))?.Version;
             lock (seen) seen.Add(version);
         };

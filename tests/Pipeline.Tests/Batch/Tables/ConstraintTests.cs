@@ -155,7 +155,7 @@ public sealed class ConstraintTests : IAsyncLifetime, IDisposable
         var forged = new TableConstraints([], [new CheckConstraint("c", ["n"], "true) AND (false")]);
         var settings = new Dictionary<string, string?> { [TableConstraints.Setting] = JsonSerializer.Serialize(forged) };
         DeltaAction[] actions = [new() { MetaData = table.Metadata with { Configuration = settings } }];
-        await Bed.Get<DatasetCatalog>().Log.TryCommitAsync("t", table, "SET TBLPROPERTIES", actions, default);
+        await Bed.Get<DatasetCatalog>().Log.Committer.TryCommitAsync("t", table, "SET TBLPROPERTIES", actions, default);
 
         (await Bed.TryAsync("insert into t values (3, 'c', 3)")).AssertIs(ErrorCodes.CheckViolation, "cannot be evaluated");
     }

@@ -94,7 +94,7 @@ public sealed class DeltaLogTests : IDisposable
         _t.Bed.Add("t/a.parquet", "select 1 as id");
         await _t.Writer.CompleteAsync("t", default);
         _t.Bed.Add("t/compacted~0123456789ab-0.parquet", "select 1 as id");
-        var compacted = TableCommitter.Describe(
+        var compacted = DeltaFiles.Describe(
             "t", (await _t.Store.FindAsync(DatasetFolders.Container, "t/compacted~0123456789ab-0.parquet", default))!);
         await _t.Bed.Get<TableCommitter>().CommitAsync(
             "t", table =>
@@ -121,11 +121,11 @@ public sealed class DeltaLogTests : IDisposable
         settings[own ? TableRules.OfPipeline : "owner"] = "true";
         var schema = DeltaSchema.Write(ColumnMapping.AssignIds([DeltaColumn.Of("Order ID", "DOUBLE")], settings));
         var file = await _t.Store.FindAsync(DatasetFolders.Container, "t/a.parquet", default);
-        await _t.Bed.Get<DatasetListing>().Log.TryCommitAsync("t", null, "WRITE",
+        await _t.Bed.Get<DatasetListing>().Log.Committer.TryCommitAsync("t", null, "WRITE",
         [
             new DeltaAction { Protocol = new DeltaProtocol { MinReaderVersion = 2, MinWriterVersion = 5 } },
             new DeltaAction { MetaData = new DeltaMetadata { Id = "1", SchemaString = schema, Configuration = settings } },
-            new DeltaAction { Add = TableCommitter.Describe("t", file!) },
+            new DeltaAction { Add = DeltaFiles.Describe("t", file!) },
         ], default);
     }
 }

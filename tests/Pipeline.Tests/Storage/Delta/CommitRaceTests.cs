@@ -55,7 +55,7 @@ public sealed class CommitRaceTests : IDisposable
         var footer = await bed.Footers.ReadAsync(file, default);
         await bed.Tables.CommitAsync("d", _ => new TableChange("WRITE")
         {
-            Added = [TableCommitter.Describe("d", file, footer, [])],
+            Added = [DeltaFiles.Describe("d", file, footer, [])],
             Columns = [.. footer.Columns.Select(column => new ColumnSchema(column.Name, column.Type))],
         }, default);
     }

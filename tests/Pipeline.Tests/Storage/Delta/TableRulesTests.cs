@@ -172,9 +172,9 @@ public sealed class TableRulesTests : IDisposable
         {
             _t.Bed.Add("t/first.parquet", rows);
             var file = await _t.Store.FindAsync(DatasetFolders.Container, "t/first.parquet", default);
-            actions.Add(new DeltaAction { Add = TableCommitter.Describe("t", file!) });
+            actions.Add(new DeltaAction { Add = DeltaFiles.Describe("t", file!) });
         }
-        await _t.Bed.Get<DatasetListing>().Log.TryCommitAsync("t", null, "CREATE TABLE", actions, default);
+        await _t.Bed.Get<DatasetListing>().Log.Committer.TryCommitAsync("t", null, "CREATE TABLE", actions, default);
     }
 
     private async Task SetAsync(string setting, string value) => await CommitAsync(new DeltaAction
@@ -183,7 +183,7 @@ public sealed class TableRulesTests : IDisposable
     });
 
     private async Task CommitAsync(DeltaAction action) =>
-        await _t.Bed.Get<DatasetListing>().Log.TryCommitAsync("t", await _t.TableAsync(), "ALTER TABLE", [action], default);
+        await _t.Bed.Get<DatasetListing>().Log.Committer.TryCommitAsync("t", await _t.TableAsync(), "ALTER TABLE", [action], default);
 
     private Task RestoreAsync(long version) => new TableRestore(_t.Store, _t.Bed.Get<DatasetCatalog>(), _t.Bed.Get<TableCommitter>())
         .RestoreAsync(new DatasetVersion("t", version), default);

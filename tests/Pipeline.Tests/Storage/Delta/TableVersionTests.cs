@@ -103,7 +103,7 @@ public sealed class TableVersionTests : IDisposable
         _duck.Write($"SELECT {value} AS x", local);
         await using var content = File.OpenRead(local);
         var file = await _bed.Store.WriteAsync("datasets", $"d/{value}~0123456789ab.parquet", content, WriteCondition.None, default);
-        var add = TableCommitter.Describe("d", file, await _bed.Footers.ReadAsync(file, default), []);
+        var add = DeltaFiles.Describe("d", file, await _bed.Footers.ReadAsync(file, default), []);
         await _bed.Tables.CommitAsync("d", table => new TableChange("WRITE") { Added = [add], Removed = [.. table?.Files.Values ?? []], Columns = [new("x", "INTEGER")], IsWhole = true }, default, replacesAll: true);
     }
 

@@ -25,8 +25,8 @@ public sealed class TransactionTests : IDisposable
         {
             using var bed = await CreateAsync(names);
             var id = await BeginAsync(bed);
-            foreach (var name in names) await StageAsync(bed, id, job => AppendAsync(bed, name, job, 2));
-            if (count > 1) await StageAsync(bed, id, _ => bed.Tables.DeleteAsync("dropped", default));
+            foreach (var name in names) await StageAsync(bed, id, (tables, job) => AppendAsync(bed, tables, name, job, 2));
+            if (count > 1) await StageAsync(bed, id, (tables, _) => tables.DeleteAsync("dropped", default));
 
             isKilled = await CommitAndDieAsync(bed, id, atCall: outcomes.Count + 1);
 
@@ -133,7 +133,7 @@ public sealed class TransactionTests : IDisposable
         using var bed = await CreateAsync("a", "b");
         using var other = new DatasetBed(_time, bed.Folder);
         var id = await BeginAsync(bed);
-        foreach (var name in (string[])["a", "b"]) await StageAsync(bed, id, job => AppendAsync(bed, name, job, 2));
+        foreach (var name in (string[])["a", "b"]) await StageAsync(bed, id, (tables, job) => AppendAsync(bed, tables, name, job, 2));
         var (waits, writing) = (new TaskCompletionSource(), Task.CompletedTask);
         bed.Store.Before = async call =>
         {
@@ -160,7 +160,7 @@ public sealed class TransactionTests : IDisposable
     {
         using var bed = await CreateAsync(existing);
         var id = await BeginAsync(bed);
-        foreach (var name in (string[])["a", "b"]) await StageAsync(bed, id, job => AppendAsync(bed, name, job, 7));
+        foreach (var name in (string[])["a", "b"]) await StageAsync(bed, id, (tables, job) => AppendAsync(bed, tables, name, job, 7));
         var eraser = new TableEraser(
             bed.Store, bed.Tables, bed.Listing, bed.Catalog, bed.Footers, new ParquetFetcher(bed.Store, bed.Footers), _time);
 
@@ -175,10 +175,11 @@ public sealed class TransactionTests : IDisposable
         using var bed = await CreateAsync("a");
         var (id, undone) = (await BeginAsync(bed), "");
         await bed.Tables.Transactions.SaveAsync(await FindAsync(bed, id), "s", default);
-        await StageAsync(bed, id, job => AppendAsync(bed, "a", undone = job, 2));
+        await StageAsync(bed, id, (tables, job) => AppendAsync(bed, tables, "a", undone = job, 2));
         await bed.Tables.Transactions.RollBackToAsync(await FindAsync(bed, id), "s", default);
 
-        await Assert.ThrowsAsync<StorageException>(() => RunAsync(id, undone, job => AppendAsync(bed, "a", job, 2)));
+        await Assert.ThrowsAsync<StorageException>(() =>
+            RunAsync(bed, id, undone, (tables, job) => AppendAsync(bed, tables, "a", job, 2)));
         await CommitAsync(bed, id);
 
         Assert.Equal(1, await CountAsync(bed, "a"));
@@ -190,7 +191,7 @@ public sealed class TransactionTests : IDisposable
         using var bed = await CreateAsync("a");
         await AppendAsync(bed, "a", "unread", 2);
         var id = await BeginAsync(bed);
-        await StageAsync(bed, id, job => AppendAsync(bed, "a", job, 3));
+        await StageAsync(bed, id, (tables, job) => AppendAsync(bed, tables, "a", job, 3));
         await StageAsync(bed, id, RewriteAllAsync);
         await StageAsync(bed, id, RewriteAllAsync);
 
@@ -201,11 +202,11 @@ public sealed class TransactionTests : IDisposable
         Assert.Equal(2, table.Version);
         Assert.Equal([2, 3], added.Select(ValueOf).Order());
 
-        async Task RewriteAllAsync(string job)
+        async Task RewriteAllAsync(TableCommitter tables, string job)
         {
-            var (old, added) = ((await bed.Listing.Log.FindAsync("a", default))!.Files.Values.ToList(), new List<DeltaAdd>());
+            var (old, added) = ((await tables.FindLogAsync("a", default))!.Files.Values.ToList(), new List<DeltaAdd>());
             foreach (var file in old) added.Add(AddedRows.AsRewrite(await WriteAsync(bed, "a", job, ValueOf(file)), file));
-            await bed.Tables.CommitAsync("a", _ => new TableChange("DELETE") { Removed = old, Added = added }, default);
+            await tables.CommitAsync("a", _ => new TableChange("DELETE") { Removed = old, Added = added }, default);
         }
 
         static int ValueOf(DeltaAdd file) => Path.GetFileNameWithoutExtension(file.Path)[^1] - '0';
@@ -231,7 +232,7 @@ public sealed class TransactionTests : IDisposable
         (await bed.Listing.Log.FindAsync(name, default))?.Files.Count ?? 0;
 
     private static async Task<string> BeginAsync(DatasetBed bed) =>
-        (await bed.Tables.Transactions.StartJobAsync(new TransactionRecord(TransactionScope.NewId(), null), "", default)).Id;
+        (await bed.Tables.Transactions.StartJobAsync(new TransactionRecord(TransactionId.New(), null), "", default)).Id;
 
     private static async Task<TransactionRecord> FindAsync(DatasetBed bed, string id) =>
         (await bed.Tables.Transactions.FindAsync(id, null, default))!;
@@ -250,18 +251,17 @@ public sealed class TransactionTests : IDisposable
         return error is not null;
     }
 
-    private static async Task RunAsync(string id, string job, Func<string, Task> statement)
+    private static async Task RunAsync(DatasetBed bed, string id, string job, Func<TableCommitter, string, Task> statement)
     {
         DataFlow.EnterJob(job);
-        TransactionScope.EnterJob(job, new JobTransaction(id, Stages: true));
-        await statement(job);
+        await statement(bed.Tables.In(OpenTransaction.ForJob(job, new JobTransaction(id, Stages: true))), job);
     }
 
-    private async Task StageAsync(DatasetBed bed, string id, Func<string, Task> statement)
+    private async Task StageAsync(DatasetBed bed, string id, Func<TableCommitter, string, Task> statement)
     {
         var job = JobId.New(_time.GetUtcNow());
         await bed.Tables.Transactions.StartJobAsync(await FindAsync(bed, id), job, default);
-        await RunAsync(id, job, statement);
+        await RunAsync(bed, id, job, statement);
     }
 
     // The view v exists before the transaction.
@@ -269,15 +269,15 @@ public sealed class TransactionTests : IDisposable
     {
         var view = new ViewDefinition("old", new Dictionary<string, string>());
         await ViewFiles.TryWriteAsync(bed.Store, "v", view, replaces: false, default);
-        var (id, relations) = (await BeginAsync(bed), bed.Tables.Transactions.Relations);
+        var id = await BeginAsync(bed);
         foreach (var words in statements.Split(", ").Select(statement => statement.Split(' ')))
         {
-            await StageAsync(bed, id, job => words[0] switch
+            await StageAsync(bed, id, (tables, job) => words[0] switch
             {
-                "table" => AppendAsync(bed, words[1], job, 2),
-                "view" => TwiceAsync(() => relations.DefineViewAsync(words[1], view with { Query = "new" }, default)),
-                "rename" => TwiceAsync(() => relations.RenameAsync(words[1], words[2], default)),
-                _ => TwiceAsync(() => relations.DropAsync(words[1], default)),
+                "table" => AppendAsync(bed, tables, words[1], job, 2),
+                "view" => TwiceAsync(() => tables.Staging!.DefineViewAsync(words[1], view with { Query = "new" }, default)),
+                "rename" => TwiceAsync(() => tables.Staging!.RenameAsync(words[1], words[2], default)),
+                _ => TwiceAsync(() => tables.Staging!.DropAsync(words[1], default)),
             });
         }
 
@@ -297,10 +297,12 @@ public sealed class TransactionTests : IDisposable
         return bed;
     }
 
-    private async Task AppendAsync(DatasetBed bed, string name, string job, int value)
+    private Task AppendAsync(DatasetBed bed, string name, string job, int value) => AppendAsync(bed, bed.Tables, name, job, value);
+
+    private async Task AppendAsync(DatasetBed bed, TableCommitter tables, string name, string job, int value)
     {
         var file = await WriteAsync(bed, name, job, value);
-        await bed.Tables.CommitAsync(name, _ => new TableChange("WRITE") { Added = [file], Columns = [new("id", "INTEGER")] }, default);
+        await tables.CommitAsync(name, _ => new TableChange("WRITE") { Added = [file], Columns = [new("id", "INTEGER")] }, default);
     }
 
     // The file's name ends with its only value.
@@ -310,6 +312,6 @@ public sealed class TransactionTests : IDisposable
         _duck.Write($"SELECT {value} AS id", local);
         await using var content = File.OpenRead(local);
         var file = await bed.Store.WriteAsync("datasets", $"{name}/{job}~000000000000-{value}.parquet", content, default, default);
-        return TableCommitter.Describe(name, file, await bed.Footers.ReadAsync(file, default), []);
+        return DeltaFiles.Describe(name, file, await bed.Footers.ReadAsync(file, default), []);
     }
 }

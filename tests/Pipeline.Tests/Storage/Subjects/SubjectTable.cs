@@ -96,7 +96,7 @@ internal sealed class SubjectTable : IDisposable
         File.Delete(local);
         var file = (await Bed.Store.FindAsync("datasets", $"{Dataset}/{folder}w~{_files:x12}-0.parquet", default))!;
         var footer = await Bed.Footers.ReadAsync(file, default);
-        added.Add(TableCommitter.Describe(Dataset, file, footer, _isPartitioned ? [("who", _kind.Value(one))] : []));
+        added.Add(DeltaFiles.Describe(Dataset, file, footer, _isPartitioned ? [("who", _kind.Value(one))] : []));
         IReadOnlyList<ColumnSchema> columns = [.. footer.Columns.Select(c => new ColumnSchema(c.Name, c.Type))];
         return (added[^1], _isPartitioned ? [.. columns, new ColumnSchema("who", DeltaTypes.Stored(DuckDbType.Parse(_kind.Type).Text == "TIMESTAMPTZ" ? "TIMESTAMP WITH TIME ZONE" : _kind.Type))] : columns);
     }

@@ -1,0 +1,21 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Pipeline.Storage;
+
+/// <summary>The names under which dropped tables and views are retained, such as <c>pg_dropped_0123456789ab.orders</c>.</summary>
+internal static partial class DroppedNames
+{
+    public const string Prefix = "pg_dropped_";
+
+    /// <summary>Whether a dataset is a dropped one.</summary>
+    public static bool Contains(string dataset) => Pattern().IsMatch(dataset);
+
+    /// <summary>The name for one version of a table or a view.</summary>
+    public static string Of(string name, string version) =>
+        $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}/{version}")), 0, 6)}.{name}";
+
+    [GeneratedRegex(@"\Apg_dropped_[0-9a-f]{12}\.")]
+    private static partial Regex Pattern();
+}
