@@ -43,18 +43,7 @@ internal sealed record OutputRead(long? Version, string? TableId, string? Folder
         CancellationToken ct)
     {
         if (table is null || !await IsSameTableAsync(log, table, ct)
-            || await log.ActionsSinceAsync(table, Version ?? 0, ct) is not { } actions || actions.Any(ColumnRemoval.IsIn))
-            throw new WriteConflictException(output.Dataset);
-        var changed = actions.Where(action => action.Add?.DataChange == true || action.Remove?.DataChange == true)
-            .Select(action => action.Add?.PartitionValues ?? action.Remove!.PartitionValues).ToList();
-        if (changed.Count == 0)
-            return;
-        if (Partitions is null || changed.Exists(values => values is null || isReplaced(values)))
-            throw new WriteConflictException(output.Dataset);
-        var read = (await log.ReadAsync(table, new DatasetVersion(table.Dataset, Version ?? 0), ct)).Metadata;
-        var filter = new ScanFilter(Partitions, null, [], []);
-        if (read.SchemaString != table.Metadata.SchemaString || !read.PartitionColumns.SequenceEqual(table.Metadata.PartitionColumns)
-            || (await ScanPruner.KeepPartitionsAsync(filter, DatasetCatalog.SnapshotOf(table).Table("t"), changed!, ct)).Contains(true))
+            || await (await Conflicts.SinceAsync(log, table, Version ?? 0, ct)).WithJobAsync(Partitions, isReplaced, ct))
             throw new WriteConflictException(output.Dataset);
     }
 

@@ -38,10 +38,9 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
     {
         if (await datasets.Log.FindAsync(dataset, ct) is not { } table || table.CommittedAt <= after) return;
         if (now - table.CommittedAt < UploadWatch.QuietPeriod || table.Transactions.Keys.Any(StagedRelations.IsOfStream)) return;
-        var version = await DataChanges.LastVersionAsync(datasets.Log, table, after: -1, ct);
-        if (version < 0 || await datasets.Log.ReadCommitAsync(table, version, ct) is not { } commit) return;
-        if ((commit.Max(action => action.CommitInfo?.Timestamp) ?? long.MaxValue) > after.ToUnixTimeMilliseconds())
-            await WriteAsync(dataset, ct);
+        var version = await datasets.Log.LastChangeAsync(table, after: -1, ct);
+        if (version < 0 || await datasets.Log.CommitAtAsync(table, version, ct) is not { } commit) return;
+        if (commit.At is null || commit.At > after) await WriteAsync(dataset, ct);
     }
 
     /// <summary>Whether a file was restored from a backup, before which its upload had ended.</summary>
@@ -90,7 +89,7 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
         // Deleting a file restores the list of files from before it came, so a table is known by its version.
         if (await datasets.Log.FindAsync(dataset, ct) is { HasSchema: true } table)
         {
-            var version = await DataChanges.LastVersionAsync(datasets.Log, table, after: -1, ct);
+            var version = await datasets.Log.LastChangeAsync(table, after: -1, ct);
             var fingerprint = Fingerprint.Of(dataset, table.Metadata.Id, SqlText.Number(version));
             return version < 0 ? null
                 : new UploadManifest(dataset, fingerprint, table.Files.Count, table.Files.Values.Sum(file => file.Size));

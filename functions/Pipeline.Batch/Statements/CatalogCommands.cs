@@ -193,9 +193,9 @@ internal sealed class CatalogCommands(
         var after = await tables.CommitAsync(name, async table =>
         {
             if (table is null || table.Metadata.Id != command.TableId
-                || await datasets.Log.ActionsSinceAsync(table, command.Version, ct) is not { } actions)
+                || await datasets.Log.CommitsSinceAsync(table, command.Version, ct) is not { } commits)
                 throw new WriteConflictException(name);
-            if (actions.Any(action => action.CommitInfo?.TxnId == id)) return null;
+            if (commits.Exists(commit => commit.Id == id)) return null;
             var change = await ChangeAsync(command, table, ct);
             removed = change?.Removed ?? [];
             ReadWarnings.Add(change?.Notices);

@@ -162,7 +162,7 @@ internal sealed class ChangePublisher(
     {
         var (id, read, writesRows) = (TargetLog.CommitIdOf(run), plan.OutputRead!, changes.ChangesFiles());
         if (table is not null
-            && (await datasets.Log.ActionsSinceAsync(table, read.Version ?? 0, ct))?.Any(a => a.CommitInfo?.TxnId == id) == true)
+            && (await datasets.Log.CommitsSinceAsync(table, read.Version ?? 0, ct))?.Exists(commit => commit.Id == id) == true)
             return null;
         var positions = IncrementalTables.Advance(plan, table, writesRows);
         if (!writesRows && positions.Count == 0) return null;

@@ -49,8 +49,8 @@ internal sealed class TableConverter(DatasetCatalog datasets, TableCommitter tab
     {
         var command = plan.Statement!.Command!;
         if (await tables.FindLogAsync(command.Statement.Target, ct) is not { } table || table.Metadata.Id != command.TableId) return null;
-        var since = await datasets.Log.ActionsSinceAsync(table, command.Version, ct);
-        if (since is null || since.Any(action => action.MetaData is not null)) return null;
+        var since = await datasets.Log.CommitsSinceAsync(table, command.Version, ct);
+        if (since is null || since.Exists(commit => commit.Metadata is not null)) return null;
         var change = await new ColumnChanges(datasets.Store, tables.Pseudonyms).PlanAsync(table, command.Statement, command.Type, ct);
         if (change is null) return null;
         var columns = TableRules.ColumnsAfter(table.Dataset, table, change);

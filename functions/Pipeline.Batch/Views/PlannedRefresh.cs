@@ -70,14 +70,9 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
 
         var replaced = Replaced.ToHashSet();
         List<DeltaAdd> removed = [.. view!.Files.Values.Where(file => replaced.Contains(file.Path))];
-        return removed.Count == replaced.Count && await IsUnchangedAsync(log, view, Version!.Value, ct)
+        return removed.Count == replaced.Count && !(await Conflicts.SinceAsync(log, view, Version!.Value, ct)).WithTableRead
             ? change with { Removed = removed } : throw new WriteConflictException(output.Dataset);
     }
-
-    /// <summary>Whether a view still has the rows and columns of one of its versions.</summary>
-    public static async Task<bool> IsUnchangedAsync(DeltaLog log, DeltaSnapshot view, long version, CancellationToken ct) =>
-        await log.ActionsSinceAsync(view, version, ct) is { } actions
-        && !actions.Any(action => action.Add?.DataChange == true || action.Remove?.DataChange == true || action.MetaData is not null);
 
     // Staged versions get other numbers at the COMMIT. So the view records those before the transaction, and its next refresh is full.
     private ViewState AsStaged(ViewState state, string view, TransactionRecord transaction)

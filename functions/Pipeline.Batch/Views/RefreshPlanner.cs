@@ -49,7 +49,7 @@ internal sealed class RefreshPlanner(DatasetCatalog datasets, QueryPlanner queri
         IReadOnlyList<OpenTable> tables, IReadOnlyList<ViewSource> sources, DeltaSnapshot view, ViewState stored,
         Dictionary<string, SourceChanges> changes, CancellationToken ct)
     {
-        if (!await PlannedRefresh.IsUnchangedAsync(datasets.Log, view, stored.Version, ct))
+        if ((await Conflicts.SinceAsync(datasets.Log, view, stored.Version, ct)).WithTableRead)
             return "the view itself has changed since its last refresh";
         foreach (var (table, now) in tables.Zip(sources))
         {

@@ -36,7 +36,7 @@ internal sealed record SourceChanges(DatasetSnapshot Added, DatasetSnapshot Remo
     public static async Task<bool> WasErasedAsync(DatasetCatalog datasets, ViewSource then, CancellationToken ct) =>
         then.Version is { } version && !ConnectedName.Is(then.Dataset)
         && await datasets.Relations.FindOrUnreadableAsync(then.Dataset, ct) is { Table: { } table } && version < table.Version
-        && (await datasets.Log.ReadCommitAsync(table, version + 1, ct))?.Exists(action => action.IsErased) == true;
+        && await datasets.Log.CommitAtAsync(table, version + 1, ct) is { Kind: CommitKind.Erased };
 
     /// <summary>Whether rows were only added, and their files are still there. A compaction may have replaced them.</summary>
     public async Task<bool> IsAppendAsync(IObjectStore store, DatasetSnapshot now, CancellationToken ct)

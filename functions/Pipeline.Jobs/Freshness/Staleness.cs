@@ -30,35 +30,21 @@ internal sealed class Staleness(DatasetCatalog datasets)
         return times.Min();
     }
 
-    private static DeltaCommitInfo? InfoOf(List<DeltaAction> commit) => commit.Find(action => action.CommitInfo is not null)?.CommitInfo;
-
-    private static DateTimeOffset? TimeOf(List<DeltaAction> commit) => TimeOf(InfoOf(commit)?.Timestamp);
-
-    // Another program's log may have any number there.
-    private static DateTimeOffset? TimeOf(long? milliseconds) =>
-        milliseconds >= 0 && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-            ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds.Value) : null;
-
-    // Deletions, compactions, renames and changes of columns add files too, but bring no news.
-    private static bool WritesRows(List<DeltaAction> commit) => InfoOf(commit)?.Operation?.Split(' ')[0] switch
-    {
-        "REFRESH" => true,
-        "WRITE" or "MERGE" or "UPDATE" or "STREAMING" or "REPLAY" or "CREATE" or "REPLACE" or "COPY" => commit.Exists(
-            action => action.IsErased || (action.Add is { DataChange: true } file && DeltaStatistics.Rows(file.Stats) != 0)),
-        _ => false,
-    };
+    private static bool WritesRows(TableCommit commit) => DeltaOperations.IsRefresh(commit.Operation)
+        || (DeltaOperations.MayWriteValues(commit.Operation)
+            && (commit.Kind == CommitKind.Erased || commit.Added.Any(file => DeltaStatistics.Rows(file.Stats) != 0)));
 
     private async Task<DateTimeOffset> LastWriteAsync(DeltaSnapshot table, CancellationToken ct)
     {
         var time = table.CommittedAt;
         for (var version = table.Version; version >= Math.Max(0, table.Version - MaxCommits); version--)
         {
-            if (await datasets.Log.ReadCommitAsync(table, version, ct) is not { } commit) break;
-            time = TimeOf(commit) ?? time;
+            if (await datasets.Log.CommitAtAsync(table, version, ct) is not { } commit) break;
+            time = commit.At ?? time;
             if (WritesRows(commit)) return time;
         }
         var withRows = table.Files.Values.Where(file => DeltaStatistics.Rows(file.Stats) != 0);
-        var newest = TimeOf(withRows.Max(file => (long?)file.ModificationTime) ?? table.Metadata.CreatedTime);
+        var newest = TableCommit.TimeOf(withRows.Max(file => (long?)file.ModificationTime) ?? table.Metadata.CreatedTime);
         return newest < time ? newest.Value : time;
     }
 
@@ -78,9 +64,9 @@ internal sealed class Staleness(DatasetCatalog datasets)
         DateTimeOffset? changedAt = null;
         for (var version = read + 1; version <= table.Version && changedAt is null; version++)
         {
-            if (await datasets.Log.ReadCommitAsync(table, version, ct) is not { } commit) return false;
-            if (!commit.Exists(action => action.IsErased || action.Add?.DataChange == true || action.Remove?.DataChange == true)) continue;
-            changedAt = TimeOf(commit);
+            if (await datasets.Log.CommitAtAsync(table, version, ct) is not { } commit) return false;
+            if (!commit.ChangesRows) continue;
+            changedAt = commit.At;
             if (changedAt is null) return false;
         }
 

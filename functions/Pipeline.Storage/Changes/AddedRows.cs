@@ -13,10 +13,6 @@ internal static class AddedRows
     // Marks a file of a job that replaced rows of a table after reading it.
     private const string Restates = "pipeline.restates";
 
-    // Operations whose files hold new rows, even if they replace others.
-    private static readonly string[] s_writes =
-        ["WRITE", "STREAMING UPDATE", "REPLAY", "CREATE OR REPLACE TABLE", "CREATE OR REPLACE TABLE AS SELECT"];
-
     /// <summary>Marks a file as having no new rows, but those of another file that remain.</summary>
     public static DeltaAdd AsRewrite(DeltaAdd file, DeltaAdd source) => Tagged(Clustering.Like(file, source), RewriteOf, IdOf(source.Path));
 
@@ -62,7 +58,7 @@ internal static class AddedRows
         var files = new Dictionary<string, DeltaAdd>(StringComparer.Ordinal);
         for (var next = version + 1; next <= table.Version; next++)
         {
-            var commit = await log.ReadCommitAsync(table, next, ct)
+            var commit = await log.CommitAtAsync(table, next, ct)
                 ?? throw new UntrackedRowsException($"version {next} is older than its retention period");
             Apply(files, commit, next, mayRepeat);
         }
@@ -76,20 +72,17 @@ internal static class AddedRows
         return [.. files.Values];
     }
 
-    private static void Apply(Dictionary<string, DeltaAdd> files, List<DeltaAction> commit, long version, bool mayRepeat)
+    private static void Apply(Dictionary<string, DeltaAdd> files, TableCommit commit, long version, bool mayRepeat)
     {
-        var operation = commit.Select(action => action.CommitInfo?.Operation).FirstOrDefault(name => name is not null) ?? "";
-        if (commit.Exists(action => action.IsErased) && operation is not ("DELETE" or "OPTIMIZE"))
+        var (operation, added) = (commit.Operation, commit.Added.ToList());
+        var (isDelete, replacesAll) = (DeltaOperations.IsDelete(operation), DeltaOperations.ReplacesTable(operation));
+        if (commit.Kind == CommitKind.Erased && !isDelete && !DeltaOperations.IsCompaction(operation))
             throw new UntrackedRowsException($"an erasure or pseudonymisation has removed version {version} from its history");
-        if (files.Count > 0 && commit.Exists(ColumnRemoval.IsIn))
+        if (files.Count > 0 && DeltaOperations.RewritesColumn(operation))
             throw new UntrackedRowsException($"version {version} ({operation}) changed the columns of rows that had not been read");
-        var added = commit.Select(action => action.Add).OfType<DeltaAdd>().Where(file => file.DataChange).ToList();
-        var removed = commit.Select(action => action.Remove).OfType<DeltaRemove>().Where(file => file.DataChange)
-            .Select(file => IdOf(file.Path)).ToHashSet();
-        var isDelete = operation == "DELETE";
-        if (operation == "RESTORE" ? added.Count + removed.Count > 0 : removed.Count > 0 && !isDelete && !s_writes.Contains(operation))
+        if (commit.Kind == CommitKind.Rewritten && !isDelete)
             throw new UntrackedRowsException($"version {version} ({operation}) changed existing rows");
-        var replacesAll = operation.StartsWith("CREATE OR REPLACE", StringComparison.Ordinal);
+        var removed = commit.Removed.Select(file => IdOf(file.Path)).ToHashSet();
         var isRestated = replacesAll || added.Exists(IsRestatement);
         if (!mayRepeat && isRestated && added.Count > 0 && !removed.IsSubsetOf(files.Keys))
             throw new UntrackedRowsException($"version {version} ({operation}) replaced rows that were read, perhaps by the same rows");
@@ -103,8 +96,7 @@ internal static class AddedRows
         if (names.Count > 0)
             removed.UnionWith(files.Where(file => names.Contains(UploadOrigin.NameOf(file.Value) ?? "")).Select(f => f.Key));
         // A restatement replaces whole partitions, with the rows of files that a compaction has merged.
-        var partitions = commit.Where(action => isRestated && action.Remove?.DataChange == true)
-            .Select(action => PartitionOf(action.Remove!.PartitionValues)).ToHashSet();
+        var partitions = commit.Removed.Where(_ => isRestated).Select(file => PartitionOf(file.PartitionValues)).ToHashSet();
         if (isRestated)
             removed.UnionWith(files.Keys.Where(id => replacesAll || partitions.Contains(PartitionOf(files[id].PartitionValues))));
         foreach (var id in removed) files.Remove(id);

@@ -35,7 +35,7 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
         await editor.ApplyAsync(statement.Edits ?? [], table, ct);
         change = change with { Definition = editor.Result, Notices = editor.Notices };
         var backfills = statement.Action == CatalogAction.AddColumn && change.Definition.Columns[^1].Default is not null;
-        return backfills ? change with { Operation = ColumnDefaults.Backfill } : change;
+        return backfills ? change with { Operation = DeltaOperations.Backfill } : change;
     }
 
     // A comment concerns no rows, so a materialized view takes it too.

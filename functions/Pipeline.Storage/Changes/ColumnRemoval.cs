@@ -9,12 +9,6 @@ namespace Pipeline.Storage;
 /// <param name="NewName">Its new name; null if it is dropped.</param>
 internal sealed record ColumnRemoval(string Column, string? NewName)
 {
-    /// <summary>Whether a commit did that, or filled a new column. Files that it has not rewritten no longer fit the table.</summary>
-    public static bool IsIn(DeltaAction action) => IsOperation(action.CommitInfo?.Operation);
-
-    /// <summary>The same for the name of a commit's operation.</summary>
-    public static bool IsOperation(string? operation) => operation is "DROP COLUMNS" or "RENAME COLUMN" or ColumnDefaults.Backfill;
-
     /// <summary>The table's columns afterwards.</summary>
     public IReadOnlyList<DeltaColumn> Apply(IReadOnlyList<DeltaColumn> columns) => NewName is null
         ? [.. columns.Where(column => column.Name != Column)]

@@ -16,21 +16,18 @@ internal sealed record TableDiff(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<De
     /// <exception cref="UntrackedRowsException">The log no longer tells, or the schema has changed.</exception>
     public static async Task<TableDiff> ReadAsync(DeltaLog log, DeltaSnapshot table, long from, long to, CancellationToken ct)
     {
-        var actions = new List<DeltaAction>();
-        for (var version = from + 1; version <= to; version++)
-            actions.AddRange(await log.ReadCommitAsync(table, version, ct) ?? throw Expired());
-        if (actions.Exists(action => action.IsErased))
+        var commits = new List<TableCommit>();
+        for (var version = from + 1; version <= to; version++) commits.Add(await log.CommitAtAsync(table, version, ct) ?? throw Expired());
+        if (commits.Exists(commit => commit.Kind == CommitKind.Erased))
             throw new UntrackedRowsException("an erasure or pseudonymisation has removed its history");
-        if (actions.Exists(action => action.MetaData is { } other && !IsSameSchema(other, table.Metadata)))
+        if (commits.Exists(commit => commit.Metadata?.HasSchemaOf(table.Metadata) == false))
             throw new UntrackedRowsException("its columns have changed");
 
-        var added = actions.Select(action => action.Add).OfType<DeltaAdd>().ToList();
-        var removed = actions.Select(action => action.Remove).Where(file => file?.DataChange == true).Select(file => file!.Path)
-            .ToHashSet();
+        var removed = commits.SelectMany(commit => commit.Removed).Select(file => file.Path).ToHashSet();
         // Only the action that added a file has its statistics.
         var earlier = removed.Count == 0 ? [] : (await ReadVersionAsync(log, table, from, ct)).Files.Values;
-        List<DeltaAdd> left = [.. earlier.Concat(added).Where(file => removed.Contains(file.Path)).DistinctBy(file => file.Key)];
-        return new TableDiff(added.FindAll(file => file.DataChange), left);
+        var left = earlier.Concat(commits.SelectMany(commit => commit.Written)).Where(file => removed.Contains(file.Path));
+        return new TableDiff([.. commits.SelectMany(commit => commit.Added)], [.. left.DistinctBy(file => file.Key)]);
     }
 
     /// <exception cref="UntrackedRowsException">It is no longer retained.</exception>
@@ -45,9 +42,6 @@ internal sealed record TableDiff(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<De
             throw Expired();
         }
     }
-
-    private static bool IsSameSchema(DeltaMetadata one, DeltaMetadata other) =>
-        one.SchemaString == other.SchemaString && one.PartitionColumns.SequenceEqual(other.PartitionColumns);
 
     public static UntrackedRowsException Expired() => new("the version that was read last is no longer retained");
 }

@@ -10,16 +10,13 @@ namespace Pipeline.Storage;
 /// <param name="ForRetained">That of a column which is added to the rows that the table has.</param>
 internal sealed record ColumnDefaults(IReadOnlyList<ColumnDefinition> ForAdded, IReadOnlyList<ColumnDefinition> ForRetained)
 {
-    /// <summary>The operation that adds a column with a default.</summary>
-    public const string Backfill = "ADD COLUMNS WITH DEFAULT";
-
     public bool IsEmpty => ForAdded.Count + ForRetained.Count == 0;
 
     /// <summary>Those of a change, after which the table has these columns.</summary>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     public static async Task<ColumnDefaults> OfAsync(TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
     {
-        if (change.Operation == Backfill) return new([], await ReadAsync([columns[^1]], ct));
+        if (DeltaOperations.IsBackfill(change.Operation)) return new([], await ReadAsync([columns[^1]], ct));
         return new(change is { IsPlainWrite: true, Added.Count: > 0 } ? await ReadAsync(columns, ct, IsMissing) : [], []);
 
         bool IsMissing(string column) => change.Columns?.Any(own => NameScope.Same(own.Name, column)) == false

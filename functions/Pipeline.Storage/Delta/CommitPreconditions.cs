@@ -21,7 +21,7 @@ internal sealed class CommitPreconditions(IObjectStore store, DatasetListing lis
         await Task.WhenAll(hasTable, hasFiles);
         if (!await hasTable) return false;
         if (await hasFiles) return true;
-        if (change.Operation == "CONVERT" || await IsOutdatedAsync(dataset, before, ct)) return false;
+        if (DeltaOperations.IsConversion(change.Operation) || await IsOutdatedAsync(dataset, before, ct)) return false;
         throw new StorageException($"'{dataset}' was dropped or renamed during this write, and the new files have gone with it. "
             + "The write may have reached the old table: check that before you repeat it.");
 

@@ -117,6 +117,9 @@ internal sealed record DeltaMetadata
     public long? CreatedTime { get; init; }
 
     public IReadOnlyDictionary<string, string?> Configuration { get; init; } = new Dictionary<string, string?>();
+
+    public bool HasSchemaOf(DeltaMetadata other) =>
+        SchemaString == other.SchemaString && PartitionColumns.SequenceEqual(other.PartitionColumns);
 }
 
 /// <summary>The format of the data files: always Parquet.</summary>

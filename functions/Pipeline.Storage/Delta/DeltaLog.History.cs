@@ -56,19 +56,6 @@ internal sealed partial class DeltaLog
             : log.Where(f => f.File.IsCheckpoint).Min(f => (long?)f.File.Version) ?? table.Version;
     }
 
-    /// <summary>The actions of the commits after a version, up to a snapshot; null if one of them is no longer retained.</summary>
-    public async Task<IReadOnlyList<DeltaAction>?> ActionsSinceAsync(DeltaSnapshot table, long version, CancellationToken ct)
-    {
-        var actions = new List<DeltaAction>();
-        for (var next = version + 1; next <= table.Version; next++)
-        {
-            if (await ReadCommitAsync(table, next, ct) is not { } commit) return null;
-            actions.AddRange(commit);
-        }
-
-        return actions.Exists(action => action.IsErased) ? null : actions;
-    }
-
     /// <summary>The actions of one commit; null if it is no longer retained.</summary>
     public async Task<List<DeltaAction>?> ReadCommitAsync(DeltaSnapshot table, long version, CancellationToken ct)
     {

@@ -57,10 +57,10 @@ internal sealed record TableChange(string Operation)
     public bool IsValidated { get; init; }
 
     /// <summary>Whether it adds rows that the table's rules apply to. The files that a deletion adds hold only rows that stay.</summary>
-    public bool AddsRows => DataChange && Added.Count > 0 && !IsValidated && Operation != "DELETE";
+    public bool AddsRows => DataChange && Added.Count > 0 && !IsValidated && !DeltaOperations.IsDelete(Operation);
 
     /// <summary>Whether its files may have other columns than the table: those of an upload, a job's result or a stream.</summary>
-    public bool IsPlainWrite => Operation is "WRITE" or "STREAMING UPDATE" or "REPLAY";
+    public bool IsPlainWrite => DeltaOperations.IsPlainWrite(Operation);
 
     /// <summary>The table's constraints, defaults and comments afterwards; null for those that it has.</summary>
     public TableDefinition? Definition { get; init; }

@@ -373,7 +373,7 @@ public sealed class TableCommitter(
 
     // Whoever happens to give a plain folder its log has not created it.
     private static async Task<string?> CreatorOfAsync(TableChange first, CancellationToken ct) =>
-        first.Operation == "CONVERT" ? null : (await AccessContext.FindUserAsync(ct))?.Name;
+        DeltaOperations.IsConversion(first.Operation) ? null : (await AccessContext.FindUserAsync(ct))?.Name;
 
     private async Task<TableChange> ValidateAndConformAsync(
         string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)

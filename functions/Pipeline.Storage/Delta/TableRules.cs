@@ -34,7 +34,8 @@ internal static class TableRules
     /// <exception cref="StorageException">The change is not allowed; the message names what stands in the way.</exception>
     public static void EnsureWritable(DeltaSnapshot table, TableChange change)
     {
-        var isWrite = !change.AppliesPolicy && (change.Columns is not null || change.AddsRows || change.Operation == "RESTORE");
+        var isWrite = !change.AppliesPolicy
+            && (change.Columns is not null || change.AddsRows || DeltaOperations.IsRestore(change.Operation));
         if (isWrite && StreamingViews.Forbid(table, change))
         {
             throw new StorageException($"Dataset '{table.Dataset}' is a materialized view, which only its stream writes. "

@@ -45,11 +45,10 @@ internal sealed class VersionReader(DatasetCatalog datasets)
     public static async Task<Succession?> FindSuccessionAsync(DeltaLog log, DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
     {
         if (past.Version == latest.Version) return null;
-        var next = await log.ReadCommitAsync(past, past.Version + 1, ct);
-        var at = next?.Max(action => action.CommitInfo?.Timestamp) ?? past.CommittedAt.ToUnixTimeMilliseconds();
+        var at = (await log.CommitAtAsync(past, past.Version + 1, ct))?.At ?? past.CommittedAt;
         var lost = past.Columns.ExceptBy(latest.Columns.Select(one => one.Name), one => one.Name, StringComparer.OrdinalIgnoreCase);
         var isOfAnotherTable = TableLineage.Of(past.Metadata).FollowsVersion != TableLineage.Of(latest.Metadata).FollowsVersion;
-        return new Succession(DateTimeOffset.FromUnixTimeMilliseconds(at), lost.Any() || isOfAnotherTable);
+        return new Succession(at, lost.Any() || isOfAnotherTable);
     }
 }
 

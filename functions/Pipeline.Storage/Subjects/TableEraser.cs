@@ -90,17 +90,17 @@ public sealed class TableEraser
         var reachesCreation = false;
         await foreach (var (version, _, actions) in _listing.Log.HistoryAsync(table, ct))
         {
+            var commit = new TableCommit(actions);
             // Up to version 1.3, a rename started a new log.
-            reachesCreation = version == 0 && !actions.Any(action => action.IsErased || action.CommitInfo?.Operation == "CLONE");
-            if (actions.Any(IsVacuumed)) trace = trace with { IsIncomplete = true };
-            if (actions.Any(action => action.CommitInfo?.Operation is "UPDATE" or "MERGE" || ColumnRemoval.IsIn(action)))
+            reachesCreation = version == 0 && commit.Kind != CommitKind.Erased && !DeltaOperations.IsClone(commit.Operation);
+            if (commit.Written.Any(IsVacuumed)) trace = trace with { IsIncomplete = true };
+            if (DeltaOperations.UpdatesRows(commit.Operation) || DeltaOperations.RewritesColumn(commit.Operation))
                 trace = trace with { HasUpdates = true };
         }
 
         return reachesCreation ? trace : trace with { IsIncomplete = true };
 
-        bool IsVacuumed(DeltaAction action) =>
-            action.Add is { Key: var key } && !table.Files.ContainsKey(key) && !table.Removed.ContainsKey(key);
+        bool IsVacuumed(DeltaAdd file) => !table.Files.ContainsKey(file.Key) && !table.Removed.ContainsKey(file.Key);
     }
 
     // Null if the current version still had such rows: the next attempt checks that they are gone.

@@ -10,8 +10,8 @@ internal sealed record ReadVersion(string Name, string Id, long Version)
     /// <exception cref="StorageException">It has not.</exception>
     public async Task EnsureHoldsAsync(DeltaLog log, DeltaSnapshot? latest, CancellationToken ct)
     {
-        var since = latest?.Metadata.Id == Id ? await log.ActionsSinceAsync(latest, Version, ct) : null;
-        if (since?.Any(action => action is { Add.DataChange: true } or { Remove.DataChange: true } or { MetaData: not null }) != false)
+        TransactionScope.Leave();
+        if (latest?.Metadata.Id != Id || (await Conflicts.SinceAsync(log, latest, Version, ct)).WithTableRead)
             throw TransactionStore.Conflict(Name);
     }
 }

@@ -76,12 +76,10 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
     private static string OperationOf(List<string> operations, List<List<DeltaAction>> commits)
     {
         // Concurrent writers and incremental readers look for that name.
-        if (operations.Find(ColumnRemoval.IsOperation) is { } removal) return removal;
+        if (operations.Find(DeltaOperations.RewritesColumn) is { } removal) return removal;
         if (operations is [var only] && (commits.Count == 1 || !commits.Exists(Converts))) return only;
-        return commits.Where(ChangesRows).All(commit => commit[0].CommitInfo!.Operation is "WRITE" or "DELETE") ? "WRITE" : "MERGE";
-
-        static bool ChangesRows(List<DeltaAction> commit) =>
-            commit.Exists(one => one is { Add.DataChange: true } or { Remove.DataChange: true });
+        var changes = commits.Select(actions => new TableCommit(actions)).Where(commit => commit.ChangesRows);
+        return DeltaOperations.Combine(changes.Select(commit => commit.Operation));
     }
 
     // Once a commit has converted files, only their marks tell which of the remaining files have no new rows.

@@ -67,11 +67,11 @@ internal static class TableReplacement
     {
         for (var version = (TableLineage.Of(table.Metadata).FollowsVersion ?? table.Version) + 1; version <= table.Version; version++)
         {
-            var info = (await log.ReadCommitAsync(table, version, ct))?.FirstOrDefault()?.CommitInfo;
-            if (info?.Operation is "PREPARE" or "ROLLBACK") continue;
-            if (info?.Operation != Operation) break;
+            if (await log.CommitAtAsync(table, version, ct) is not { } commit) break;
+            if (DeltaOperations.IsLockOrRollback(commit.Operation)) continue;
+            if (!DeltaOperations.ReplacesTable(commit.Operation)) break;
             var state = new DeltaState(table);
-            foreach (var file in table.Removed.Values.Where(file => file.DeletionTimestamp <= info.Timestamp))
+            foreach (var file in table.Removed.Values.Where(file => file.DeletionTimestamp <= commit.At?.ToUnixTimeMilliseconds()))
                 state.Removed.Remove(file.Key);
             return (new DeltaSnapshot(table.Dataset, table.Version, table.CommittedAt, state), version);
         }

@@ -58,15 +58,15 @@ internal sealed class Changelog(DatasetCatalog datasets, ParquetFetcher fetcher)
     {
         var numbers = Enumerable.Range(1, (int)(versions.To - versions.From)).Select(step => versions.From + step).ToList();
         List<DeltaAdd> added = [], removed = [];
-        foreach (var commit in await Concurrent.SelectAsync(numbers, number => datasets.Log.ReadCommitAsync(table, number, ct), ct))
+        foreach (var commit in await Concurrent.SelectAsync(numbers, number => datasets.Log.CommitAtAsync(table, number, ct), ct))
         {
             if (commit is null) throw TableDiff.Expired();
-            var isErasure = commit.Exists(action => action.CommitInfo?.Operation == "DELETE");
+            var isErasure = DeltaOperations.IsDelete(commit.Operation);
             if (isErasure && skipsErasures) continue;
             // A retraction would copy the erased values to its reader.
-            if (isErasure || commit.Exists(action => action.IsErased)) throw new UntrackedRowsException("rows were erased or have expired");
-            added.AddRange(commit.Select(action => action.Add).OfType<DeltaAdd>().Where(file => file.DataChange));
-            removed.AddRange(commit.Select(action => action.Remove).OfType<DeltaRemove>().Where(file => file.DataChange).Select(FileOf));
+            if (isErasure || commit.Kind == CommitKind.Erased) throw new UntrackedRowsException("rows were erased or have expired");
+            added.AddRange(commit.Added);
+            removed.AddRange(commit.Removed.Select(FileOf));
         }
 
         var net = added.Select(file => (File: file, Sign: 1)).Concat(removed.Select(file => (File: file, Sign: -1)))

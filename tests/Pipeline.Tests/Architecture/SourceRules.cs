@@ -31,6 +31,24 @@ internal static partial class SourceRules
         }
     }
 
+    /// <summary>A comparison of the name of a commit's operation, outside the one file that knows those names.</summary>
+    public static IEnumerable<string> OperationNames(string path, string text)
+    {
+        if (!path.StartsWith("functions/", StringComparison.Ordinal) || Path.GetFileName(path) == "DeltaOperations.cs") return [];
+        var isOfStorage = path.StartsWith("functions/Pipeline.Storage/", StringComparison.Ordinal);
+        return from line in text.Split('\n').Select((line, index) => (Text: line, Number: index + 1))
+               from Match match in OperationComparison().Matches(line.Text)
+               // Statements have operations too, and so have the types of other modules.
+               where isOfStorage ? !match.Value.Contains("tatement", StringComparison.Ordinal) : match.Groups["commit"].Success
+               select $"{path}:{line.Number} compares the name of an operation; ask DeltaOperations or TableCommit.";
+    }
+
+    [GeneratedRegex("""
+        (?:(?<commit>\b(?:commit|change|info|CommitInfo)|\bInfoOf\(\w+\))[?!]?\.|\w+[?!]?\.|\b)[oO]peration[?!]?
+        (?:\ (?:==|!=|switch)|\ is\ (?:not\ )?\(?["A-Z]|\.(?:StartsWith|EndsWith|Contains|Equals|Split)\()
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex OperationComparison();
+
     // Each of Microsoft's images for .NET has the user 'app'.
     [GeneratedRegex(@"(?<![\w.}\])*-])(?!/home/app\b)/(?:work|root|tmp|home|Users)/\w+|\b[A-Z]:\\Users\\\w+")]
     private static partial Regex MachinePath();

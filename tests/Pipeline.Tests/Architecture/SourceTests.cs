@@ -20,6 +20,20 @@ public class SourceTests
     public void LockFile_RegistryHosts_AreAbsent() => AssertNone(Repository.Files(Texts), SourceRules.RegistryHosts);
 
     [Fact]
+    public void OperationNames_AreComparedInOneFile() => AssertNone(Repository.Files(".cs"), SourceRules.OperationNames);
+
+    [Theory]
+    [InlineData("Storage/A.cs", "operation != \"CONVERT\"", 1)]
+    [InlineData("Storage/A.cs", "first.Operation is not (\"DELETE\" or Backfill)", 1)]
+    [InlineData("Storage/A.cs", "statement.Operation != AccessStatement.Revoke", 0)]
+    [InlineData("Storage/DeltaOperations.cs", "operation is \"CONVERT\"", 0)]
+    [InlineData("Streams/A.cs", "action.CommitInfo?.Operation == \"DELETE\"", 1)]
+    [InlineData("Jobs/A.cs", "commit.Operation.Split(' ')", 1)]
+    [InlineData("Batch/A.cs", "_merge.Operation == \"MERGE\"", 0)]
+    public void OperationNames_OfACommit_AreAFault(string path, string text, int faults) =>
+        Assert.Equal(faults, SourceRules.OperationNames($"functions/Pipeline.{path}", text).Count());
+
+    [Fact]
     public void Repository_Files_AreFoundWithoutBuildOutput()
     {
         var files = Repository.Files(".cs").ToArray();
