@@ -69,7 +69,7 @@ internal sealed class FileLocks(string directory)
             catch (IOException e) when (IsHeld(e))
             {
                 // The holder is another process, which no clock of ours can be told to advance: wait in real time.
-                await Task.Delay(wait, ct);
+                await Task.Delay(wait, TimeProvider.System, ct);
             }
         }
     }

@@ -41,7 +41,7 @@ internal sealed class GrantStore(IObjectStore store, TimeProvider time)
             }
             catch (ConditionFailedException)
             {
-                await Task.Delay(Random.Shared.Next(20), ct);
+                // Another change has succeeded, so this one follows at once.
             }
         }
     }

@@ -1,10 +1,9 @@
 using Microsoft.Extensions.Logging;
-using Pipeline.Storage;
 
 namespace Pipeline.Governance;
 
 /// <summary>Writes this instance's query records in the background, those of a second together. At rest, it has no timer.</summary>
-internal sealed partial class QueryBuffer(IObjectStore store, ILogger<QueryBuffer> logger) : IDisposable
+internal sealed partial class QueryBuffer(ErasureFence fence, TimeProvider time, ILogger<QueryBuffer> logger) : IDisposable
 {
     /// <summary>How long a record waits for others.</summary>
     public static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
@@ -14,9 +13,6 @@ internal sealed partial class QueryBuffer(IObjectStore store, ILogger<QueryBuffe
     private readonly Lock _gate = new();
     private readonly List<Task> _writes = [];
     private List<QueryRecord> _pending = [];
-
-    /// <summary>After this time, a record has been written, or its write has been cancelled.</summary>
-    public static TimeSpan MaxAge => (2 * Delay) + s_writeTimeout;
 
     public void Add(QueryRecord record)
     {
@@ -28,7 +24,7 @@ internal sealed partial class QueryBuffer(IObjectStore store, ILogger<QueryBuffe
 
         // The write is the app's, not the caller's.
         using (ExecutionContext.SuppressFlow())
-            _ = Task.Delay(Delay).ContinueWith(_ => FlushAsync(), TaskScheduler.Default);
+            _ = Task.Delay(Delay, time).ContinueWith(_ => FlushAsync(), TaskScheduler.Default);
     }
 
     /// <summary>Ends when all records so far are written, or logged as lost.</summary>
@@ -51,13 +47,11 @@ internal sealed partial class QueryBuffer(IObjectStore store, ILogger<QueryBuffe
         var records = own.OrderBy(record => record.Id, StringComparer.Ordinal).ToList();
         try
         {
-            using var timeout = new CancellationTokenSource(s_writeTimeout);
-            await new QuerySegment(records[0].Id, records[^1].Id, QuerySegment.HashOf(own.Key))
-                .WriteAsync(store, records, WriteCondition.None, timeout.Token);
+            using var timeout = new CancellationTokenSource(s_writeTimeout, time);
+            await fence.WriteAsync(new QuerySegment(records[0].Id, records[^1].Id, QuerySegment.HashOf(own.Key)), records, timeout.Token);
         }
         catch (Exception e)
         {
-            // They are not kept for later: by then, an erasure may have passed.
             LogLost(records.Count, e.Message);
         }
     }

@@ -8,6 +8,7 @@ namespace Pipeline.Governance;
 internal static class QueryHistoryServices
 {
     public static IServiceCollection AddQueryHistory(this IServiceCollection services) => services
+        .AddSingleton<ErasureFence>()
         .AddSingleton<QueryBuffer>()
         .AddSingleton<QueryHistory>()
         .AddSingleton<IQueryHistory>(provider => provider.GetRequiredService<QueryHistory>())

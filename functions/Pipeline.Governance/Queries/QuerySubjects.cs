@@ -6,15 +6,22 @@ using Pipeline.Storage;
 namespace Pipeline.Governance;
 
 /// <summary>Finds and erases people in the SQL of the query history, day by day.</summary>
-internal sealed class QuerySubjects(IObjectStore store, QueryBuffer buffer, QueryHistory history, Topology? topology = null)
-    : ISubjectKeeper
+internal sealed class QuerySubjects(
+    IObjectStore store, QueryBuffer buffer, ErasureFence fence, QueryHistory history, Topology? topology = null) : ISubjectKeeper
 {
     public string Place => "queries";
 
+    /// <summary>Precedes the listing of an erasure. No query that has arrived is then stored with its text, unless it is listed.</summary>
+    public async Task FenceAsync(CancellationToken ct)
+    {
+        await buffer.FlushAsync();
+        // A single process has no other buffer.
+        if (topology is { IsSingleProcess: false }) await fence.RaiseAsync(ct);
+        await fence.RevokeReservationsAsync(ct);
+    }
+
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken)
     {
-        // Other instances may still hold the queries that came just before the request.
-        if (topology is { IsSingleProcess: false }) await Task.Delay(QueryBuffer.MaxAge, cancellationToken);
         await buffer.FlushAsync();
         return await QuerySegment.ListAsync(store, cancellationToken).Select(DayOf).Distinct().ToListAsync(cancellationToken);
     }

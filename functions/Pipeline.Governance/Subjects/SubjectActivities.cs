@@ -33,6 +33,8 @@ public sealed class SubjectActivities
         await JobCancellation.ForgetAsync(_store, run.JobId, run.StartedAt, cancellationToken);
         return await GuardAsync(run.JobId, "plan", async token =>
         {
+            var isErasure = SubjectJobKind.Read(await _specs.ReadAsync(run.JobId, token)).Action == SubjectJobKind.Forget;
+            if (isErasure && _keepers.Values.OfType<QuerySubjects>().FirstOrDefault() is { } queries) await queries.FenceAsync(token);
             var places = new List<SubjectPlanPlace>();
             foreach (var keeper in _keepers.Values)
                 places.AddRange((await keeper.ListAsync(token)).Select(name => new SubjectPlanPlace(keeper.Place, name)));

@@ -46,7 +46,7 @@ internal sealed class IdentityCounters(DatasetCatalog datasets)
             }
             catch (ConditionFailedException)
             {
-                await Task.Delay(Random.Shared.Next(Math.Min(attempt, 20)), ct);
+                await Backoff.JitterAsync(Math.Min(attempt, 20), ct);
             }
         }
     }

@@ -1,8 +1,8 @@
 namespace Pipeline.Storage;
 
 /// <summary>
-/// The pause between two attempts that compete with another writer. No result depends on its length, so it is the one delay that follows
-/// the machine's clock: under a simulated clock, the other writer goes on too.
+/// The pause between two attempts that compete with another writer. No result depends on its length, so it follows the machine's
+/// clock: under a simulated clock, the other writer goes on too.
 /// </summary>
 internal static class Backoff
 {

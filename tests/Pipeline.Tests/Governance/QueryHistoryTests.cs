@@ -75,8 +75,8 @@ public sealed class QueryHistoryTests(TeamApp app) : IClassFixture<TeamApp>
     {
         var time = new FakeTimeProvider();
         var store = new MemoryStore();
-        using var own = new QueryBuffer(store, NullLogger<QueryBuffer>.Instance);
-        using var other = new QueryBuffer(store, NullLogger<QueryBuffer>.Instance);
+        using var own = new QueryBuffer(new ErasureFence(store, time), time, NullLogger<QueryBuffer>.Instance);
+        using var other = new QueryBuffer(new ErasureFence(store, time), time, NullLogger<QueryBuffer>.Instance);
         var history = new QueryHistory(store, own, app.Get<ResidencyJudge>(), app.Get<AppRegion>(), time);
         for (var age = 0; age < 20; age++)
         {
@@ -84,6 +84,7 @@ public sealed class QueryHistoryTests(TeamApp app) : IClassFixture<TeamApp>
             (age % 3 == 0 ? own : other).Add(new QueryRecord(QuerySegment.NewId(at), at, $"user:{age % 2}", "completed", age, []));
         }
 
+        time.Advance(QueryBuffer.Delay);
         await Poll.UntilAsync(() => history.ListAsync(null, 50, null, default), all => all.Queries.Count == 20);
         await history.SweepAsync(default);
         var ages = new List<int>();
