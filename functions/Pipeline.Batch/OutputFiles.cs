@@ -31,7 +31,8 @@ public sealed class OutputFiles(IObjectStore store, FooterReader footers)
             }
 
             if (file is null) throw new StorageException($"{DatasetFolders.Container}/{path} no longer exists, though a task wrote it. Submit the job again.");
-            added[i] = DeltaFiles.Describe(output.Dataset, file, await footers.ReadAsync(file, token), partition.Select(p => (p.Key, p.Value)));
+            added[i] =
+                DeltaFiles.Describe(output.Dataset, file, await footers.ReadAsync(file, token), partition.Select(p => (p.Key, p.Value)));
         });
         return added;
     }

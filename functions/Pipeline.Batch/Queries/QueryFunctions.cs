@@ -177,7 +177,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         Task<(string Id, string Kind)> StartAsync(string? id, JobTransaction? within)
         {
             var leavesTransaction = within is null && transaction is { IsNew: false };
-            return jobs.SubmitQueryAsync(client, sent, leavesTransaction ? datasets.ForStatement() : catalog, cancellationToken, id, within);
+            return jobs.SubmitQueryAsync(
+                client, sent, leavesTransaction ? datasets.ForStatement() : catalog, cancellationToken, id, within);
         }
     }
 

@@ -360,5 +360,6 @@ internal sealed class GrantedAccess(
         new(rules, new AccessGraph(documents, Log, rules, ct, shared), user, owner => principals.Value.RefreshAsync(owner, ct));
 
     private async Task<GrantStatements> StatementsAsync(AccessRules rules, CancellationToken ct) =>
-        new(CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, rules, ct), documents, principals.Value, datasets.Value.In(Transaction));
+        new(CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, rules, ct), documents, principals.Value,
+            datasets.Value.In(Transaction));
 }

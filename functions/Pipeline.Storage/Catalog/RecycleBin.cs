@@ -152,7 +152,8 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
 
     private bool IsExpired(DroppedEntry entry) => time.GetUtcNow() - entry.At > Retention;
 
-    private async Task<List<string>> ListAsync(string? name, CancellationToken ct) => (await _store.ListFoldersAsync(Container, DroppedNames.Prefix, ct))
+    private async Task<List<string>> ListAsync(string? name, CancellationToken ct) =>
+        (await _store.ListFoldersAsync(Container, DroppedNames.Prefix, ct))
         .FindAll(dataset => DroppedNames.Contains(dataset) && (name is null || NameScope.Same(SchemaNames.WithoutPrefix(dataset), name)));
 
     private async Task<DroppedEntry?> ReadEntryAsync(string dataset, CancellationToken ct) =>

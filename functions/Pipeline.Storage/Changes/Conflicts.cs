@@ -38,7 +38,7 @@ internal sealed class Conflicts(DeltaLog log, DeltaSnapshot latest, long version
     {
         if (commits is null) return true;
         // Two loads of one file conflict, and a renamed table would lose a position.
-        var positions = commits.SelectMany(commit => commit.Applications).Where(app => app != TableLocks.AppId).ToHashSet();
+        var positions = commits.SelectMany(commit => commit.Applications).Where(app => !NameState.IsLock(app)).ToHashSet();
         if (positions.Overlaps(new TableCommit(own.Actions).Applications)) return true;
         if (own.Drops) return positions.Count > 0 || WithTableRead;
         if (commits.Exists(commit => commit.ChangesProtocol)) return true;

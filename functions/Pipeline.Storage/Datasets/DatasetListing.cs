@@ -39,7 +39,8 @@ public sealed class DatasetListing
         if (table.HasSchema) return files;
         // Who leaves out the schema is not to be trusted with lengths, either.
         for (var i = 0; i < files.Count; i++)
-            files[i] = await _store.FindAsync(files[i].Container, files[i].Path, ct) ?? throw new ObjectNotFoundException(files[i].Container, files[i].Path);
+            files[i] = await _store.FindAsync(files[i].Container, files[i].Path, ct)
+                ?? throw new ObjectNotFoundException(files[i].Container, files[i].Path);
         return files;
     }
 

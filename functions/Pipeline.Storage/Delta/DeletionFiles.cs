@@ -1,6 +1,8 @@
 namespace Pipeline.Storage;
 
-/// <summary>Chooses the objects that a deletion removes, outside the log. What others have just written for the next dataset stays.</summary>
+/// <summary>
+/// Chooses the objects that a deletion removes, outside the log. What others have just written for the next dataset stays.
+/// </summary>
 /// <param name="deleting">The deletion.</param>
 /// <param name="isAbandoned">Whether a data file is too old to be waiting for its commit.</param>
 /// <param name="abandonedAt">For a takeover, the last sign of the former writer. Blobs that were copied after it stay.</param>
@@ -29,7 +31,8 @@ internal sealed class DeletionFiles(NameState.Deleting deleting, Func<ObjectInfo
         _ => _ => true,
     };
 
-    private bool AwaitsCommit(ObjectInfo file) => DatasetFolders.IsTableFile(file.Path) && !_logged.Contains(file.Path) && !isAbandoned(file);
+    private bool AwaitsCommit(ObjectInfo file) =>
+        DatasetFolders.IsTableFile(file.Path) && !_logged.Contains(file.Path) && !isAbandoned(file);
 
     private bool IsCopiedAfterAbandonment(ObjectInfo file) => file.LastModified > abandonedAt && IsCopiedBlob(file.Path);
 

@@ -27,7 +27,8 @@ internal sealed class LogCache : IDisposable
     public DeltaSnapshot Add(DeltaSnapshot table, string etag)
     {
         if (table.State is NameState.Deleting { Mark.IsLast: true }) Purge(table.Dataset);
-        else _latest.Set(table.Dataset, new LogProbe(table, etag, Next: null), new MemoryCacheEntryOptions { Size = table.Files.Count + 1 });
+        else _latest.Set(
+            table.Dataset, new LogProbe(table, etag, Next: null), new MemoryCacheEntryOptions { Size = table.Files.Count + 1 });
         return table;
     }
 

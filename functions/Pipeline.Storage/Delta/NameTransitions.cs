@@ -25,7 +25,9 @@ internal sealed class NameTransitions(DeltaLog log)
     /// <param name="before">The version that the change was made for; null for an unused name.</param>
     /// <param name="info">Describes the commit.</param>
     /// <param name="actions">The change.</param>
-    /// <param name="start">For a first version, the <see cref="NameState.Unused.Start"/> that the writer has found; null to list it.</param>
+    /// <param name="start">
+    /// For a first version, the <see cref="NameState.Unused.Start"/> that the writer has found; null to list it.
+    /// </param>
     /// <param name="ct">Cancels the work.</param>
     public async Task<CommitResult> TryCommitAsync(
         string dataset, DeltaSnapshot? before, DeltaCommitInfo info, IReadOnlyList<DeltaAction> actions, long? start, CancellationToken ct)
@@ -88,19 +90,23 @@ internal sealed class NameTransitions(DeltaLog log)
     {
         // The metadata comes last, so that it also clears these tombstones from Pipeline's snapshot.
         List<DeltaAction> actions =
-            [.. tombstones.Select(file => new DeltaAction { Remove = file }), .. DeletionMark.After(marked, DeletionScope.Entries).ToActions()];
+            [.. tombstones.Select(file => new DeltaAction { Remove = file }),
+                .. DeletionMark.After(marked, DeletionScope.Entries).ToActions()];
         return await TryAppendAsync(marked.Dataset, marked, await log.InfoOfUserAsync(marked, "DELETE", null, ct), actions, ct);
     }
 
     /// <summary>Begins the removal of a vacant log.</summary>
     public Task<CommitResult> TryMarkAsync(string dataset, NameState.Vacant vacant, CancellationToken ct) => TryAppendAsync(
-        dataset, null, log.InfoOf(null, "DELETE"), new DeletionMark(DeletionScope.Entries) { RemovesLog = true }.ToActions(), ct, vacant.Start);
+        dataset, null, log.InfoOf(null, "DELETE"), new DeletionMark(DeletionScope.Entries) { RemovesLog = true }.ToActions(), ct,
+            vacant.Start);
 
     /// <summary>Ends a deletion that has emptied the entries before its last mark.</summary>
-    public Task VacateAsync(DeltaSnapshot lastMark, CancellationToken ct) => log.Writer.MarkStartAsync(lastMark.Dataset, lastMark.Entry + 1, ct);
+    public Task VacateAsync(DeltaSnapshot lastMark, CancellationToken ct) =>
+        log.Writer.MarkStartAsync(lastMark.Dataset, lastMark.Entry + 1, ct);
 
     /// <summary>Ends a deletion that has removed all of the log but its mark.</summary>
-    public Task FreeAsync(DeltaSnapshot mark, CancellationToken ct) => log.Writer.DeleteAsync(DeltaPath.Commit(mark.Dataset, mark.Entry), ct);
+    public Task FreeAsync(DeltaSnapshot mark, CancellationToken ct) =>
+        log.Writer.DeleteAsync(DeltaPath.Commit(mark.Dataset, mark.Entry), ct);
 
     private async Task<CommitResult> TryAppendAsync(
         string dataset, DeltaSnapshot? before, DeltaCommitInfo info, IReadOnlyList<DeltaAction> actions, CancellationToken ct,

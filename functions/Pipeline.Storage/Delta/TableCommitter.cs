@@ -118,7 +118,8 @@ public sealed class TableCommitter(
                     && e is CorruptParquetException or SchemaMismatchException or DamagedFileException)
                 {
                     if (await change(null) is not { } whole) return null;
-                    var discarded = whole with { Discarded = [.. whole.Discarded, .. files.Select(file => DeltaFiles.Describe(dataset, file))] };
+                    var discarded =
+                        whole with { Discarded = [.. whole.Discarded, .. files.Select(file => DeltaFiles.Describe(dataset, file))] };
                     if (await TryAsync(relations, dataset, null, discarded, ct) is CommitResult.Committed(var replaced)) return replaced;
                 }
 

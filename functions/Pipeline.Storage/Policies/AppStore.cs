@@ -23,7 +23,8 @@ internal sealed class AppStore(IObjectStore inner, DataFlow? flow = null)
     public Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct) =>
         SendAsync(() => Inner.OpenReadAsync(container, path, ct));
 
-    public Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct) =>
+    public Task<int> ReadRangeAsync(
+        string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct) =>
         SendAsync(() => Inner.ReadRangeAsync(container, path, offset, buffer, ifMatch, ct));
 
     public Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct) =>
@@ -48,7 +49,8 @@ internal sealed class AppStore(IObjectStore inner, DataFlow? flow = null)
         if (IGuardedStore.Of(Inner) is { } guard) await guard.EnsureReadableAsync(container, path, ct);
     }
 
-    public Task PrefetchAsync(string container, string path, CancellationToken ct) => IGuardedStore.PrefetchAsync(Inner, container, path, ct);
+    public Task PrefetchAsync(string container, string path, CancellationToken ct) =>
+        IGuardedStore.PrefetchAsync(Inner, container, path, ct);
 
     // The switch ends with the asynchronous method, so the caller keeps its own context.
     private async Task<T> SendAsync<T>(Func<Task<T>> request)

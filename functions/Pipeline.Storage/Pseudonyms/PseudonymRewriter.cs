@@ -83,7 +83,8 @@ public sealed class PseudonymRewriter(
                 if (time.GetElapsedTime(began) > most) return pending.Count - index;
                 var target = DatasetUploads.PseudonymisedName(from.Path, $"{from.ETag} {generation} {string.Join(',', setting.Columns)}");
                 var made = await store.FindAsync(DatasetFolders.Container, target, ct) ?? await pseudonyms.ReplaceAsync(from, target, setting.Columns, ct);
-                added.Add(await FileOrigin.MoveAsync(store, dataset, DeltaFiles.Describe(dataset, made, await footers.ReadAsync(made, ct), file.PartitionValues.Select(p => (p.Key, p.Value))), file, ct));
+                added.Add(await FileOrigin.MoveAsync(store, dataset, DeltaFiles.Describe(
+                    dataset, made, await footers.ReadAsync(made, ct), file.PartitionValues.Select(p => (p.Key, p.Value))), file, ct));
             }
 
             await tables.CommitAsync(dataset, now => now is null || pending.Exists(p => !now.Files.ContainsKey(p.File.Key)) ? null : new TableChange("UPDATE")

@@ -172,7 +172,8 @@ public sealed class TableEraser
             var path = $"{table.Dataset}/{folder}erased~{id}-{SqlText.Number(i)}{DatasetFolders.Extension}";
             if (await _files.WriteRestAsync(holder, schema, sql, DatasetFolders.Container, path, WriteCondition.None, token) == 0) return;
             var file = (await _store.FindAsync(DatasetFolders.Container, path, token))!;
-            var add = DeltaFiles.Describe(table.Dataset, file, await _footers.ReadAsync(file, token), source.PartitionValues.Select(p => (p.Key, p.Value)));
+            var add = DeltaFiles.Describe(
+                table.Dataset, file, await _footers.ReadAsync(file, token), source.PartitionValues.Select(p => (p.Key, p.Value)));
             added[i] = !FileOrigin.IsTracked(source) ? add
                 : await FileOrigin.CutAsync(_store, table.Dataset, add, source, await _files.NumbersAsync(holder, schema, sql, token), token);
             added[i] = AddedRows.AsRewrite(added[i]!, source);

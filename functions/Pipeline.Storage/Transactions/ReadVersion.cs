@@ -10,7 +10,6 @@ internal sealed record ReadVersion(string Name, string Id, long Version)
     /// <exception cref="StorageException">It has not.</exception>
     public async Task EnsureHoldsAsync(DeltaLog log, DeltaSnapshot? latest, CancellationToken ct)
     {
-        TransactionScope.Leave();
         if (latest?.Metadata.Id != Id || (await Conflicts.SinceAsync(log, latest, Version, ct)).WithTableRead)
             throw TransactionStore.Conflict(Name);
     }

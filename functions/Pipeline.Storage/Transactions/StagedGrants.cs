@@ -14,7 +14,8 @@ internal sealed record StagedGrant(string Job, AccessStatement Statement, Identi
 }
 
 /// <summary>
-/// Commits the staged GRANT, REVOKE and ALTER … OWNER TO. The grants are stored apart from the logs, so they cannot change at the same moment. What
+/// Commits the staged GRANT, REVOKE and ALTER … OWNER TO. The grants are stored apart from the logs, so they cannot change at the same
+/// moment. What
 /// takes a right away therefore precedes the decision, and what gives one follows the new versions. A crash between leaves fewer rights.
 /// </summary>
 internal sealed class StagedGrants(DatasetCatalog catalog)

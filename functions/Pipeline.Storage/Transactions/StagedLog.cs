@@ -21,7 +21,8 @@ internal sealed class StagedLog(DeltaLog log, TransactionRecord record)
         if (known == commits.Count) return cached!;
 
         var before = cached ?? await log.ReadBaseAsync(latest, table, ct);
-        return Apply(before, await log.Transactions.ReadAsync(record, commits.Skip(known), ct) ?? throw TransactionStore.Conflict(table.Name));
+        return Apply(
+            before, await log.Transactions.ReadAsync(record, commits.Skip(known), ct) ?? throw TransactionStore.Conflict(table.Name));
     }
 
     /// <summary>The actions of a staged version; null if the version is not staged.</summary>

@@ -17,7 +17,7 @@ internal sealed class StagingCommitter(DeltaLog log, OpenTransaction transaction
         var info = await log.InfoOfUserAsync(before, operation, id, ct);
         if (before is not null) return await TryStageAsync(before, [new DeltaAction { CommitInfo = info }, .. actions], origin: null, ct);
         // To give a plain folder its log changes nothing that a rollback would have to undo.
-        return operation == "CONVERT" ? await log.Transitions.TryCommitAsync(dataset, null, info, actions, start, ct)
+        return DeltaOperations.IsConversion(operation) ? await log.Transitions.TryCommitAsync(dataset, null, info, actions, start, ct)
             : await TryCreateAsync(dataset, [new DeltaAction { CommitInfo = info }, .. actions], origin: null, ct);
     }
 
@@ -32,7 +32,8 @@ internal sealed class StagingCommitter(DeltaLog log, OpenTransaction transaction
         await log.FindTransactionAsync(ct) is { } record && record.RunningJob == transaction.Job ? record : throw TransactionStore.Ended();
 
     /// <summary>Stages a commit for a name without a table. An unused name is reserved first.</summary>
-    public async Task<CommitResult> TryCreateAsync(string name, IReadOnlyList<DeltaAction> actions, RenameOrigin? origin, CancellationToken ct)
+    public async Task<CommitResult> TryCreateAsync(
+        string name, IReadOnlyList<DeltaAction> actions, RenameOrigin? origin, CancellationToken ct)
     {
         var record = await RunningAsync(ct);
         var state = await log.FindStateAsync(name, ct);

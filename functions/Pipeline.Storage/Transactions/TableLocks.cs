@@ -21,7 +21,8 @@ internal sealed class TableLocks(DeltaLog log)
             if (record is not null && _transactions.IsCommitting(record)) break;
             if (record is { State: TransactionState.Committing })
                 await _transactions.TryWriteAsync(record with { State = TransactionState.Aborted }, ct);
-            else if (record is { State: TransactionState.Committed } && await _transactions.SquashAsync(record, table.Dataset, ct) is { } commit)
+            else if (record is { State: TransactionState.Committed }
+                && await _transactions.SquashAsync(record, table.Dataset, ct) is { } commit)
                 await _publisher.TryPublishAsync(record, commit, table, ct);
             else
                 await log.Transitions.TryRollBackAsync(locked, ct);

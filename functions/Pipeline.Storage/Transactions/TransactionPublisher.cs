@@ -10,7 +10,8 @@ internal sealed class TransactionPublisher(DeltaLog log)
     public Action? OnPublished { get; init; }
 
     /// <summary>Publishes a commit after a table's version.</summary>
-    public async Task<CommitResult> TryPublishAsync(TransactionRecord record, SquashedCommit commit, DeltaSnapshot last, CancellationToken ct)
+    public async Task<CommitResult> TryPublishAsync(
+        TransactionRecord record, SquashedCommit commit, DeltaSnapshot last, CancellationToken ct)
     {
         var changesView = commit.View is not null || commit.Table.IsReserved;
         if (changesView && !await _views.TryPublishAsync(commit, last, ct)) return CommitResult.Conflict;
@@ -35,8 +36,8 @@ internal sealed class TransactionPublisher(DeltaLog log)
                 continue;
             }
 
-            var since = await log.ActionsSinceAsync(last, commit.Table.Version, ct);
-            if (since is null || since.Any(action => action.CommitInfo?.TxnId == record.Id)) break;
+            var since = await log.CommitsSinceAsync(last, commit.Table.Version, ct);
+            if (since is null || since.Exists(other => other.Id == record.Id)) break;
             if (last.State is NameState.Prepared locked && await log.Transitions.HolderOfAsync(locked, ct) != record.Id)
             {
                 await log.Locks.WaitAsync(last.Dataset, ct);

@@ -269,7 +269,8 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
                 $"{spec.Dataset}/{folders}{context.Stream}.{parts[0].Place}.stream~{id}{index:D4}.parquet");
             await using var content = PortableFile.OpenRead(file.Path);
             var info = await services.Store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, cancellationToken);
-            var add = DeltaFiles.Describe(spec.Dataset, info, await services.Footers.ReadAsync(info, cancellationToken), values.Select(v => (v.Key, v.Value)));
+            var add = DeltaFiles.Describe(
+                spec.Dataset, info, await services.Footers.ReadAsync(info, cancellationToken), values.Select(v => (v.Key, v.Value)));
             var held = PartsOf(file, written.Count, parts);
             added.Add(await FileOrigin.TagAsync(services.Store, spec.Dataset, add, context.Stream, held.Min(p => p.Start), held.Max(p => p.Start), held, cancellationToken));
         }

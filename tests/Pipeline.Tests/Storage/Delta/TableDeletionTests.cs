@@ -202,7 +202,8 @@ public sealed class TableDeletionTests : IDisposable
         (await DeltaLogListing.AllAsync(bed.Store, "d", default)).VersionsOf((await bed.Listing.Log.FindAsync("d", default))!.Layout);
 
     // Only the log of another program's table goes with it.
-    private static Task<CommitResult> CreateForeignAsync(DatasetBed bed) => bed.Listing.Log.Committer.TryCommitAsync("d", null, "CREATE TABLE",
+    private static Task<CommitResult> CreateForeignAsync(DatasetBed bed) =>
+        bed.Listing.Log.Committer.TryCommitAsync("d", null, "CREATE TABLE",
         [new() { Protocol = new() }, new() { MetaData = new() { Id = $"{Guid.NewGuid()}", SchemaString = DeltaSchema.Write([]) } }],
         default);
 
