@@ -27,7 +27,7 @@ public sealed partial class BlobObjectStore : IConditionalDeletes, IHierarchical
         var paths = Blobs("").Select(blob => IsFolder(blob.Metadata) ? blob.Name : blob.Name[..(blob.Name.LastIndexOf('/') + 1)]);
         foreach (var path in await CollectAsync(paths.Where(path => path.Length > 0).Distinct(), container, "", ct))
         {
-            if (path.EndsWith('/')) used.UnionWith(EmptyFolders.Above(path));
+            if (path.EndsWith('/')) used.UnionWith(IHierarchicalStore.Above(path));
             else folders.Add(path);
         }
 

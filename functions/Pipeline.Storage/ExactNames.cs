@@ -72,8 +72,24 @@ internal static class ExactNames
     {
         lock (s_creating)
         {
-            if (FindConflict(datasets, path.Split('/')[0]) is { } conflict) DeltaLogWriter.RemoveIfVacant(conflict.Entry);
+            if (FindConflict(datasets, path.Split('/')[0]) is { } conflict) RemoveIfVacant(conflict.Entry);
         }
+    }
+
+    // Removes the folder of a dataset if it has only a vacant log. A file system that ignores case has no room for another spelling beside
+    // that folder. Once the other spelling has the folder, a late write under the old spelling is rejected.
+    private static void RemoveIfVacant(string folder)
+    {
+        var log = new DirectoryInfo(Path.Combine(folder, DeltaPath.Log));
+        if (DirectoryListing.Names(folder) is not [DeltaPath.Log]) return;
+        var files = log.GetFiles();
+        var listed =
+            files.Select(file => new ObjectInfo(DatasetFolders.Container, $"/{DeltaPath.Log}/{file.Name}", file.Length, "", default));
+        if (!new LogFolder("", [.. listed]).IsVacant) return;
+        // In this order, a crash leaves an interrupted deletion.
+        foreach (var file in files.OrderBy(file => char.IsDigit(file.Name[0])).ThenBy(file => file.Name, StringComparer.Ordinal))
+            PortableFile.Delete(file.FullName);
+        DurableFolder.RemoveEmpty(log.FullName, upTo: Path.GetDirectoryName(folder)!);
     }
 
     private static bool IsCached(string folder, string name) =>

@@ -3,6 +3,8 @@ namespace Pipeline.Storage;
 /// <summary>There is no object of that name.</summary>
 public sealed class ObjectNotFoundException : StorageException
 {
+    internal const string MissingFileRemedy = "Copy it there again, or remove its rows with 'pipeline datasets delete NAME --file PATH'.";
+
     /// <summary>Creates the exception.</summary>
     public ObjectNotFoundException(string container, string path, Exception? innerException = null)
         : base($"There is no object '{path}' in container '{container}'.{RemedyFor(container, path)}", innerException)
@@ -20,5 +22,5 @@ public sealed class ObjectNotFoundException : StorageException
     // A copied Parquet blob is one of its table's data files, which whoever deletes it may not expect.
     private static string RemedyFor(string container, string path) =>
         container == DatasetFolders.Container && DatasetFolders.IsDataFile(path) && !ConnectedName.Is(path.Split('/')[0])
-            ? $" {UnloadedEntry.MissingFileRemedy}" : "";
+            ? $" {MissingFileRemedy}" : "";
 }

@@ -103,7 +103,8 @@ internal sealed class UploadSubjects(
     private async IAsyncEnumerable<(ObjectInfo File, Kind Kind)> FilesAsync(string name, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var table = await listing.Log.FindAsync(name, cancellationToken);
-        var waiting = (await DatasetUploads.FindAsync(store, name, table, cancellationToken)).Select(f => f.Path).ToHashSet(StringComparer.Ordinal);
+        var waiting =
+            (await UnloggedFiles.FindAsync(store, name, table, cancellationToken)).Select(f => f.Path).ToHashSet(StringComparer.Ordinal);
         var known = table is null ? [] : table.Files.Keys.Concat(table.Removed.Keys).Select(k => DeltaPath.ToObject(name, k.Path)).ToHashSet(StringComparer.Ordinal);
         foreach (var file in await CopyPins.Of(store).ListOwnAsync(name, table, cancellationToken))
         {

@@ -45,7 +45,7 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         var catalog = datasets.ForStatement();
         var reader = new CatalogReader(catalog, queries, jobs);
         return only is not null ? await reader.ReadAsync(session, only, ct)
-            : await LakeListing.ReportAsync(catalog.Store, catalog.Relations, () => reader.ReadAsync(session, null, ct), ct);
+            : await catalog.Relations.ReportAsync(() => reader.ReadAsync(session, null, ct), ct);
     }
 
     private async Task<IReadOnlyList<CatalogTable>> ReadAsync(SqlSession session, string? only, CancellationToken ct)

@@ -72,7 +72,7 @@ internal sealed class RowQuarantine(DatasetCatalog datasets, TableCommitter tabl
     {
         if (table is not null) EnsureIsOwn(table);
         var isDone =
-            _setAside is [var first, ..] ? DatasetUploads.IsKnown(table, first) : !change.IsWhole || table?.Files.Count is null or 0;
+            _setAside is [var first, ..] ? UnloggedFiles.IsKnown(table, first) : !change.IsWhole || table?.Files.Count is null or 0;
         var inherited = TableLineage.Of(output.Metadata).Sources.Select(source => source.InAnotherTable());
         return isDone ? null : new TableChange("WRITE")
         {

@@ -101,7 +101,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     {
         var known = QuerySpec.TryClassify(input.Sql) switch
         {
-            ShowTables => await LakeListing.ReportAsync(catalog.Store, catalog.Relations, () => TablesAsync(catalog, ct), ct),
+            ShowTables => await catalog.Relations.ReportAsync(() => TablesAsync(catalog, ct), ct),
             ExplainStatement explain => Lines(await PlanAsync(await SpecAsync(catalog, input with { Sql = explain.Sql }, ct), catalog, ct)),
             _ => null,
         };

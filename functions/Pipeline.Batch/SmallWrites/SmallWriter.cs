@@ -109,6 +109,6 @@ internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, Task
     {
         var files = _store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).Select(file => file.Path);
         foreach (var path in await files.Where(path => BatchFiles.IsOfSmallWrite(run, path)).ToListAsync(ct))
-            await AttemptFiles.DeleteAsync(_store, dataset, path, ct);
+            await DeltaFiles.DeleteAsync(_store, dataset, path, ct);
     }
 }

@@ -140,7 +140,7 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
             ? ReadPosition.AfterReplace(table, isEmpty: added.All(file => DeltaStatistics.Rows(file.Stats) == 0)) : [];
         return Describe(new TableChange(Operation)
         {
-            Added = readsOutput && removed.Count > 0 ? [.. added.Select(AddedRows.AsRestatement)] : added,
+            Added = readsOutput && removed.Count > 0 ? [.. added.Select(RewriteMarks.AsRestatement)] : added,
             Removed = removed,
             Sources = plan.Sources,
             EndsSources = whole && plan.Sources is not null,

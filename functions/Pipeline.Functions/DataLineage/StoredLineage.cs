@@ -116,7 +116,7 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
             return view is null ? null : Jobs.Staleness.FingerprintOf(view) != source.Schema;
         }
 
-        return await TableCommits.HaveFollowedAsync(_datasets, source, version, ct);
+        return await ViewDependencies.HaveFollowedAsync(_datasets, source, version, ct);
     }
 
     private Task<LineageNode> ViewAsync(string name, CancellationToken ct)

@@ -64,8 +64,7 @@ public sealed partial class GrantFunctions(DatasetCatalog datasets, IServiceProv
         }
 
         var distinct = users.DistinctBy(one => IdentityFunctions.NameOf(one.User));
-        return Responses.Ok(await LakeListing.ReportAsync(
-            datasets.Store, check.Graph.Relations,
+        return Responses.Ok(await check.Graph.Relations.ReportAsync(
             () => new EffectivePrivileges(check).ListAsync(distinct, datasets.Schemas, cancellationToken), cancellationToken));
     }
 

@@ -6,7 +6,7 @@ namespace Pipeline.Governance;
 /// <summary>The store as rooms see it: every opening and writing of what has a policy asks the rules first, and the audit log only
 /// grows.</summary>
 internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules)
-    : IObjectStore, IObjectStoreLayer, IGuardedStore, ICopyingStore, IConditionalDeletes
+    : IObjectStore, IObjectStoreLayer, IGrantingStore, ICopyingStore, IConditionalDeletes
 {
     public IObjectStore Inner => inner;
 

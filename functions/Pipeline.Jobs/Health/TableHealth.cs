@@ -177,7 +177,7 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
             ? [new(name, HealthCause.Behind, $"a source of '{name}' has loaded files since it was written.")] : [];
 
         async Task<bool> HasChangedAsync(ViewSource source) =>
-            IsStored(source.Dataset) && source.Version is { } read && await TableCommits.HaveFollowedAsync(_ofApp, source, read, ct);
+            IsStored(source.Dataset) && source.Version is { } read && await ViewDependencies.HaveFollowedAsync(_ofApp, source, read, ct);
     }
 
     private sealed class Cache(DatasetCatalog catalog)

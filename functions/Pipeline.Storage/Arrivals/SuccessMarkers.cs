@@ -61,7 +61,7 @@ internal sealed class SuccessMarkers
     {
         var markers = new SuccessMarkers();
         foreach (var marker in listing.Values.Where(file => Is(file.Path) && !IsOwn(file)))
-            markers._times[CommitManifests.FolderOf(marker.Path)] = marker.LastModified;
+            markers._times[marker.Path[..^DatasetFolders.SuccessMarker.Length]] = marker.LastModified;
         if (listing.ContainsKey(SavedPath(dataset)) && !markers._times.ContainsKey($"{dataset}/")
             && await store.FindJsonAsync<DateTimeOffset>(DatasetFolders.Container, SavedPath(dataset), null, ct) is var (saved, _))
             markers._times[$"{dataset}/"] = saved;

@@ -27,8 +27,6 @@ internal enum UnloadedCause
 /// <param name="Since">When that was first seen.</param>
 internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cause, DateTimeOffset Since)
 {
-    public const string MissingFileRemedy = "Copy it there again, or remove its rows with 'pipeline datasets delete NAME --file PATH'.";
-
     private const int MaxErrorLength = 1_000;
 
     /// <summary>The error, which may quote the file's values; null if the cause says all.</summary>
@@ -57,7 +55,8 @@ internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cau
             "It is corrupt or does not fit the table, and was deleted because the dataset is pseudonymised.",
             "Run 'preview' on your copy, correct it and copy it again."),
         UnloadedCause.Rejected => ("It is corrupt or does not fit the table.", "Copy a corrected file over it, or delete it."),
-        UnloadedCause.Missing => ("It is a data file of the table, and was deleted from its folder.", MissingFileRemedy),
+        UnloadedCause.Missing =>
+            ("It is a data file of the table, and was deleted from its folder.", ObjectNotFoundException.MissingFileRemedy),
         UnloadedCause.ImportFailed => ("Its import job failed or was cancelled.", "Restart that job, or copy the file again."),
         UnloadedCause.UploadIncomplete => ("Its upload was never completed.", "Upload it again, or delete it."),
         UnloadedCause.UnknownFormat => (

@@ -35,9 +35,10 @@ internal sealed class LakeListing
         Of(path.Split('/')[0]) is { } listed ? listed.GetValueOrDefault(path) : await store.FindAsync(DatasetFolders.Container, path, ct);
 
     /// <summary>Runs a report on all datasets, with a listing if that pays.</summary>
-    public static async Task<T> ReportAsync<T>(IObjectStore store, RelationCatalog relations, Func<Task<T>> report, CancellationToken ct)
+    public static async Task<T> ReportAsync<T>(IObjectStore store, Func<Task<List<string>>> listNames, Func<Task<T>> report,
+        CancellationToken ct)
     {
-        var scope = s_current.Value = new StrongBox<LakeListing?>(await TryReadAsync(store, relations, ct));
+        var scope = s_current.Value = new StrongBox<LakeListing?>(await TryReadAsync(store, listNames, ct));
         try
         {
             return await report();
@@ -49,11 +50,11 @@ internal sealed class LakeListing
         }
     }
 
-    private static async Task<LakeListing?> TryReadAsync(IObjectStore store, RelationCatalog relations, CancellationToken ct)
+    private static async Task<LakeListing?> TryReadAsync(IObjectStore store, Func<Task<List<string>>> listNames, CancellationToken ct)
     {
         var tooLargeUntil = s_tooLargeUntil.GetOrCreateValue(store.Innermost());
         if (store.Innermost() is DirectoryObjectStore || Environment.TickCount64 < tooLargeUntil.Value) return null;
-        var folders = (await relations.ListNamesAsync("", ct)).Count;
+        var folders = (await listNames()).Count;
         if (folders < MinFolders) return null;
 
         var (listing, left) = (new LakeListing(), Math.Clamp(MaxObjectsPerFolder * folders, PageSize, MaxObjects));

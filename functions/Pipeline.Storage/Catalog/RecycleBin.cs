@@ -212,6 +212,6 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
         while (result is CommitResult.Conflicted);
         // No log has the files of a copy that was interrupted.
         var rest = await _store.ListAsync(Container, $"{dataset}/", ct).Where(one => DatasetFolders.IsTableFile(one.Path)).ToListAsync(ct);
-        await Concurrent.ForEachAsync(rest, file => AttemptFiles.DeleteAsync(_store, dataset, file.Path, ct), ct);
+        await Concurrent.ForEachAsync(rest, file => DeltaFiles.DeleteAsync(_store, dataset, file.Path, ct), ct);
     }
 }

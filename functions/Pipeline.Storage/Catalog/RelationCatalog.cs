@@ -85,7 +85,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     /// <summary>Which objects a name has. Its policy is fetched in the same round.</summary>
     public Task<RelationProbe> ProbeAsync(string name, CancellationToken ct) => OnceAsync(name, nameof(RelationProbe), async () =>
     {
-        var policy = IGuardedStore.PrefetchAsync(store, DatasetFolders.Container, ViewFiles.PathOf(name), ct);
+        var policy = IGuardedStore.PrefetchAsync(store, DatasetFolders.Container, DatasetFolders.ViewOf(name), ct);
         var probe = ProbeObjectsAsync(name, ct);
         await Task.WhenAll(probe, policy);
         return await probe;
@@ -156,6 +156,10 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     public Task<List<string>> ListNamesAsync(string prefix, CancellationToken ct) => OnceAsync(prefix, nameof(ListNamesAsync), async () =>
         (await store.ListFoldersAsync(DatasetFolders.Container, prefix, ct)).FindAll(name => IsName(name) && !DroppedNames.Contains(name)));
 
+    /// <inheritdoc cref="LakeListing.ReportAsync"/>
+    public Task<T> ReportAsync<T>(Func<Task<T>> report, CancellationToken ct) =>
+        LakeListing.ReportAsync(store, () => ListNamesAsync("", ct), report, ct);
+
     /// <summary>Makes a statement resolve a name again, after it has changed that itself.</summary>
     public void Evict(string name)
     {
@@ -173,7 +177,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
         var startedAt = Stopwatch.GetTimestamp();
         var probe = await ProbeStoredAsync(name, ct) with { StartedAt = startedAt };
         if ((await log.FindTransactionAsync(ct))?.DefinitionOf(name)?.Effect is not { } effect) return probe;
-        var staged = new ObjectInfo(DatasetFolders.Container, ViewFiles.PathOf(name), 0, "", default);
+        var staged = new ObjectInfo(DatasetFolders.Container, DatasetFolders.ViewOf(name), 0, "", default);
         return probe with { ViewFile = effect == StagedEffect.CreatesView ? staged : null, IsOnlyReserved = effect == StagedEffect.Drops };
     }
 
@@ -183,7 +187,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
         if (cached.Snapshot.State is NameState.Live) return RelationProbe.Of(cached);
 
         // A view has a log while a transaction changes it.
-        var view = await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
+        var view = await store.FindAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), ct);
         var isOnlyReserved = view is null && cached is { Next: null, Snapshot.State: NameState.Reserved { Holder: var holder } }
             && await log.Transactions.FindAsync(holder, ct) is { State: not TransactionState.Committed };
         return RelationProbe.Of(cached) with { ViewFile = view, IsOnlyReserved = isOnlyReserved };
@@ -192,7 +196,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     private async Task<RelationProbe> ProbeUncachedAsync(string name, CancellationToken ct)
     {
         if (LakeListing.Of(name) is { } listed && !listed.Keys.Any(DeltaPath.IsInLogFolder))
-            return new RelationProbe(new NameState.Free(), listed.GetValueOrDefault(ViewFiles.PathOf(name)), HasObjects: true);
+            return new RelationProbe(new NameState.Free(), listed.GetValueOrDefault(DatasetFolders.ViewOf(name)), HasObjects: true);
         var vacant = log.Cache.VacantNames.TryGet(name, out _) ? await RelationProbe.ReadVacantAsync(store, name, ct) : null;
         var probe = vacant ?? await RelationProbe.ReadAsync(store, name, ct);
         if (probe.Unused is NameState.Vacant) log.Cache.VacantNames.AddOrUpdate(name, true);

@@ -29,7 +29,7 @@ internal sealed record RelationProbe(NameState.Unused? Unused, ObjectInfo? ViewF
     public static async Task<RelationProbe> ReadAsync(IObjectStore store, string name, CancellationToken ct)
     {
         var hasObjects = store.HasObjectsAsync(DatasetFolders.Container, $"{name}/", ct);
-        var viewFile = store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
+        var viewFile = store.FindAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), ct);
         var hasLog = store.HasObjectsAsync(DatasetFolders.Container, $"{name}/{DeltaPath.Log}/", ct);
         await Task.WhenAll(hasObjects, viewFile, hasLog);
         if (!await hasLog) return new RelationProbe(new NameState.Free(), await viewFile, await hasObjects);
@@ -44,7 +44,7 @@ internal sealed record RelationProbe(NameState.Unused? Unused, ObjectInfo? ViewF
     public static async Task<RelationProbe?> ReadVacantAsync(IObjectStore store, string name, CancellationToken ct)
     {
         var listing = DeltaLogListing.AllAsync(store, name, ct);
-        var viewFile = store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct);
+        var viewFile = store.FindAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), ct);
         var hasObjects = HasMoreThanLeftoversAsync(store, name, ct);
         await Task.WhenAll(listing, viewFile, hasObjects);
         return await listing is { IsVacant: true } log ? new(new NameState.Vacant(log.Start), await viewFile, await hasObjects) : null;

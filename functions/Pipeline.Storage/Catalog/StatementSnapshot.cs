@@ -26,7 +26,7 @@ internal sealed class StatementSnapshot(DatasetCatalog statement)
         await Concurrent.ForEachAsync(record.Reads.UnionBy(changed, version => version.Name), async version =>
         {
             var latest = await committed.FindAsync(version.Name, ct);
-            await version.EnsureHoldsAsync(committed, await committed.Locks.WaitForReaderAsync(latest, ct), ct);
+            await Conflicts.EnsureReadHoldsAsync(committed, version, await committed.Locks.WaitForReaderAsync(latest, ct), ct);
         }, ct);
     }
 

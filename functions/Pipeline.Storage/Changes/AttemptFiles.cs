@@ -27,15 +27,8 @@ internal sealed class AttemptFiles(IObjectStore store, FooterReader footers, str
     /// <summary>Deletes the files, which no commit will have.</summary>
     public async Task DeleteAsync(CancellationToken ct)
     {
-        foreach (var (file, _, _) in _written) await DeleteAsync(_store, dataset, file.Path, ct);
+        foreach (var (file, _, _) in _written) await DeltaFiles.DeleteAsync(_store, dataset, file.Path, ct);
         _written.Clear();
-    }
-
-    /// <summary>Deletes an uncommitted data file, with the list of its rows' origins.</summary>
-    public static async Task DeleteAsync(IObjectStore store, string dataset, string path, CancellationToken ct)
-    {
-        await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(dataset, path), ct);
-        await store.DeleteAsync(DatasetFolders.Container, path, ct);
     }
 
     protected override async Task<(ObjectInfo File, ParquetFooter Footer)> StoreAsync(string path, string local, CancellationToken ct)

@@ -17,6 +17,14 @@ internal sealed class Conflicts(DeltaLog log, DeltaSnapshot latest, long version
     public static async Task<Conflicts> SinceAsync(DeltaLog log, DeltaSnapshot latest, long version, CancellationToken ct) =>
         new(log, latest, version, await log.CommitsSinceAsync(latest, version, ct));
 
+    /// <summary>Checks that a table still has the rows and the properties that a transaction has read.</summary>
+    /// <exception cref="StorageException">The table has changed, or is another one.</exception>
+    public static async Task EnsureReadHoldsAsync(DeltaLog log, ReadVersion read, DeltaSnapshot? latest, CancellationToken ct)
+    {
+        if (latest?.Metadata.Id != read.Id || (await SinceAsync(log, latest, read.Version, ct)).WithTableRead)
+            throw TransactionStore.Conflict(read.Name);
+    }
+
     /// <summary>For a job, as in Delta's serializable isolation.</summary>
     /// <param name="partitions">The filter on partition columns with which the job has read; null for all partitions.</param>
     /// <param name="isReplaced">Whether the job replaces the partition with these values.</param>

@@ -83,7 +83,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     }
 
     private IEnumerable<DeltaAction> Moved(List<DeltaAction> commit) =>
-        AddedRows.WithMovedSources(commit, PathOf).Select(Moved).Where(action => action != new DeltaAction());
+        RewriteMarks.WithMovedSources(commit, PathOf).Select(Moved).Where(action => action != new DeltaAction());
 
     private IEnumerable<DeltaAdd> RemovedIn(IReadOnlyList<DeltaAction> created) => table.Files.Values
         .Select(file => file with { Path = PathOf(file.Path) }).ExceptBy(created.Select(action => action.Add?.Path), file => file.Path);

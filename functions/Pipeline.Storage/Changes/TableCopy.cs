@@ -17,7 +17,7 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     private readonly IObjectStore _store = datasets.Store;
 
     /// <summary>The names of the files with a dataset's pseudonymised columns and its retention.</summary>
-    public static IReadOnlyList<string> Settings { get; } = [DatasetPseudonyms.FileName, DatasetRetention.FileName];
+    public static IReadOnlyList<string> Settings { get; } = [DatasetPseudonyms.FileName, RowRetention.FileName];
 
     /// <summary>The name of the copy's commit in its history.</summary>
     public string Operation { get; init; } = "CLONE";
@@ -95,7 +95,7 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         await CopyCountersAsync(ct);
         await IndexAsync(ct);
         // To the incremental readers of a table that it replaces, all its rows are new.
-        return Log.Latest().ConvertAll(action => action.Add is { } file ? new DeltaAction { Add = AddedRows.AsNew(file) } : action);
+        return Log.Latest().ConvertAll(action => action.Add is { } file ? new DeltaAction { Add = RewriteMarks.AsNew(file) } : action);
     }
 
     public async Task CopySettingsAsync(CancellationToken ct)

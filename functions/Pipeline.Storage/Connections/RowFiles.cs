@@ -163,7 +163,7 @@ internal static class RowFiles
     }
 
     private static bool Holds(string type, string other) =>
-        CommonType.Of(type, other) is { } common && FileSchema.AreEqual(DuckDbType.Parse(common), DuckDbType.Parse(type));
+        CommonType.Of(type, other) is { } common && DeltaTypes.AreEqual(DuckDbType.Parse(common), DuckDbType.Parse(type));
 
     private static ParquetFooter Estimate(List<DatasetColumn> columns, long bytes, double rowsPerByte)
     {
@@ -174,9 +174,3 @@ internal static class RowFiles
         return new ParquetFooter(columns, rows, [new ParquetRowGroup(0, rows, [.. chunks])], 0);
     }
 }
-
-/// <summary>A file as local Parquet.</summary>
-/// <param name="Parquet">The local file.</param>
-/// <param name="Footer">Its footer, with the columns' types as they were before Parquet stored them.</param>
-/// <param name="Warnings">What was guessed, skipped or changed.</param>
-internal sealed record ConvertedFile(string Parquet, ParquetFooter Footer, IReadOnlyList<string> Warnings);

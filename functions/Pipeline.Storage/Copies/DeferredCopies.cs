@@ -31,7 +31,7 @@ internal sealed class DeferredCopies(DeltaLog log)
         if (paths.Count == 0) return;
         await CompleteAsync(dataset, keepsHistory: false, ct);
         await UnpinAsync(dataset, paths, ct);
-        foreach (var path in paths) await AttemptFiles.DeleteAsync(log.Store, dataset, path, ct);
+        foreach (var path in paths) await DeltaFiles.DeleteAsync(log.Store, dataset, path, ct);
     }
 
     /// <summary>Removes a pin, with those of its files that nobody else needs.</summary>

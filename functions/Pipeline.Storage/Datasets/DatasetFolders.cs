@@ -58,6 +58,18 @@ public static partial class DatasetFolders
     /// <summary>The folder of a dataset for files that come in parts.</summary>
     internal const string Parts = "_parts";
 
+    /// <summary>The file of a dataset that says which columns are pseudonymised.</summary>
+    internal const string Pseudonyms = "_pseudonyms.json";
+
+    /// <summary>The folder of a dataset for the lists that say where the rows of its data files come from.</summary>
+    internal const string Origins = "_windows";
+
+    /// <summary>That list for a data file.</summary>
+    internal static string OriginsOf(string dataset, string path) => $"{dataset}/{Origins}/{path[(path.LastIndexOf('/') + 1)..]}.json";
+
+    /// <summary>The file of a plain view, a source or a sink.</summary>
+    internal static string ViewOf(string name) => $"{name}/_view.json";
+
     /// <summary>Whether an object is a part of a file that is uploaded.</summary>
     internal static bool IsPart(string path) => path.Split('/') is [_, Parts, _, ..];
 

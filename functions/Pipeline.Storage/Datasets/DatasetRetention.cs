@@ -4,41 +4,11 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>How long a dataset keeps rows.</summary>
-/// <param name="Column">The column with a row's time.</param>
-/// <param name="Keep">How long after that time.</param>
-internal sealed record RowRetention(string Column, TimeSpan Keep);
-
 /// <summary>Keeps the periods after which rows leave datasets, and removes those whose time is over: a file goes once the newest of its rows is too old.</summary>
 public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, DatasetListing listing, DatasetCatalog catalog, TimeProvider time)
 {
-    internal const string FileName = "_retention.json";
-
     /// <summary>The period of a dataset; null where it keeps its rows.</summary>
-    internal Task<RowRetention?> FindAsync(string dataset, CancellationToken ct) => FindAsync(store, dataset, ct);
-
-    /// <inheritdoc cref="FindAsync(string, CancellationToken)"/>
-    internal static async Task<RowRetention?> FindAsync(IObjectStore store, string dataset, CancellationToken ct)
-    {
-        ObjectName.CheckSegment(dataset);
-        return (await store.FindJsonAsync<RowRetention>(DatasetFolders.Container, PathOf(dataset), null, ct))?.Value;
-    }
-
-    /// <summary>Checks that a table's new columns still tell when its rows expire.</summary>
-    /// <exception cref="IncompatibleColumnsException">They do not.</exception>
-    internal static async Task EnsureKeepsColumnAsync(
-        IObjectStore store, DeltaSnapshot table, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
-    {
-        var lost = Times(table.Columns).Except(Times(columns), StringComparer.OrdinalIgnoreCase).ToList();
-        if (lost.Count == 0 || await FindAsync(store, table.Dataset, ct) is not { } retention) return;
-        if (lost.Exists(name => Same(name, retention.Column)))
-        {
-            throw new IncompatibleColumnsException($"Cannot replace dataset '{table.Dataset}': its column '{retention.Column}' tells when "
-                + "rows expire. Keep it as a DATE or TIMESTAMP, or remove the dataset's retention first.");
-        }
-
-        static IEnumerable<string> Times(IEnumerable<DeltaColumn> all) => all.Where(c => IsTime(c.SqlType)).Select(c => c.Name);
-    }
+    internal Task<RowRetention?> FindAsync(string dataset, CancellationToken ct) => RowRetention.FindAsync(store, dataset, ct);
 
     /// <summary>Gives a dataset a period, or takes it away.</summary>
     /// <exception cref="DatasetNotFoundException">There is no such dataset.</exception>
@@ -48,15 +18,17 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         if (retention is null)
         {
             ObjectName.CheckSegment(dataset);
-            await store.DeleteAsync(DatasetFolders.Container, PathOf(dataset), ct);
+            await store.DeleteAsync(DatasetFolders.Container, RowRetention.PathOf(dataset), ct);
             return;
         }
 
         var columns = (await catalog.FindAsync(dataset, ct)).Columns;
         var column = columns.FirstOrDefault(c => Same(c.Name, retention.Column))
             ?? throw new SchemaMismatchException($"Dataset '{dataset}' has no column '{retention.Column}'.{NearestName.Hint(retention.Column, columns.Select(c => c.Name))}");
-        if (!IsTime(column.Type)) throw new SchemaMismatchException($"Column '{column.Name}' of dataset '{dataset}' is {column.Type}. Specify a DATE or TIMESTAMP column.");
-        await store.WriteAsync(DatasetFolders.Container, PathOf(dataset), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(retention with { Column = column.Name })), WriteCondition.None, ct);
+        if (!RowRetention.IsTime(column.Type)) throw new SchemaMismatchException(
+            $"Column '{column.Name}' of dataset '{dataset}' is {column.Type}. Specify a DATE or TIMESTAMP column.");
+        await store.WriteAsync(DatasetFolders.Container, RowRetention.PathOf(dataset),
+            new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(retention with { Column = column.Name })), WriteCondition.None, ct);
     }
 
     /// <summary>Removes the files of a dataset whose rows are all too old, in one commit. Earlier versions can be read as long as after any other change.</summary>
@@ -79,7 +51,7 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
     // Null where nobody knows, and the file stays.
     private static DateTime? NewestOf(DeltaSnapshot table, DeltaAdd file, string name)
     {
-        if (table.Columns.FirstOrDefault(c => Same(c.Name, name)) is not { } column || !IsTime(column.SqlType)) return null;
+        if (table.Columns.FirstOrDefault(c => Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.SqlType)) return null;
         var newest = table.Metadata.PartitionColumns.Contains(column.Name)
             ? file.PartitionValues.GetValueOrDefault(column.StoredName)
             : DeltaStatistics.Read(file.Stats, [new ColumnSchema(column.Name, column.SqlType)])?.Columns.GetValueOrDefault(column.Name)?.Max;
@@ -87,9 +59,5 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         return column.SqlType == "DATE" ? at.AddDays(1) : at;
     }
 
-    private static bool IsTime(string type) => type == "DATE" || type.StartsWith("TIMESTAMP", StringComparison.Ordinal);
-
     private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
-
-    private static string PathOf(string dataset) => $"{dataset}/{FileName}";
 }

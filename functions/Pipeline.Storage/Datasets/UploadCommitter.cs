@@ -77,7 +77,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             before = null;
             rowsRemoved = 0;
             // Another attempt, or the end of the quiet period, may have committed some of them.
-            var isCommitted = described.ToLookup(file => DatasetUploads.IsKnown(table, file));
+            var isCommitted = described.ToLookup(file => UnloggedFiles.IsKnown(table, file));
             var added = isCommitted[false].ToList();
             if (IsNeeded?.Invoke(table) == false || (added.Count == 0 && described.Count > 0))
                 return null;
@@ -88,14 +88,14 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
                 Added = added,
                 Sources = Sources,
                 Discarded = [.. (superseded ?? []).Select(file => DeltaFiles.Describe(dataset, file))
-                    .Where(file => !DatasetUploads.IsKnown(table, file))],
+                    .Where(file => !UnloggedFiles.IsKnown(table, file))],
                 Columns = columns,
                 PartitionBy = partitionBy,
                 IsWhole = true,
                 KeepsAutoCommit = !replace,
                 Transactions = replace ? [.. ReadPosition.AfterReplace(table, isEmpty: files.All(file => file.Footer.Rows == 0))] : [],
             };
-            var admitted = files.Where((_, i) => !DatasetUploads.IsKnown(table, described[i])).ToList();
+            var admitted = files.Where((_, i) => !UnloggedFiles.IsKnown(table, described[i])).ToList();
             if (table is null)
                 return WithRecords(change, takesSchema: true, replaced: null);
 

@@ -70,7 +70,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     public async Task<string?> DescribeLeftOutAsync(string dataset, CancellationToken ct)
     {
         if (await catalog.Log.FindAsync(dataset, ct) is not { } table) return null;
-        var files = (await DatasetUploads.FindAsync(store, dataset, table, ct)).Where(file => DatasetUploads.IsOfOtherWriter(file.Path));
+        var files = (await UnloggedFiles.FindAsync(store, dataset, table, ct)).Where(file => DatasetUploads.IsOfOtherWriter(file.Path));
         return files.Select(file => file.Path[(dataset.Length + 1)..]).ToList() is not { Count: > 0 } paths ? null
             : $"The table's log does not have {FileNames.Some(paths)}. Files that are named as Spark and delta-rs name theirs join a "
                 + "table only by their writer's commit or _SUCCESS marker. If you copied them here, upload them instead, or rename them.";
@@ -84,7 +84,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     {
         ObjectName.CheckSegment(dataset);
         var table = await catalog.Log.FindAsync(dataset, ct);
-        var files = await DatasetUploads.FindAsync(store, dataset, table, ct);
+        var files = await UnloggedFiles.FindAsync(store, dataset, table, ct);
         var waiting = files.Where(file => isWanted(file.Path) && (table is null || !DatasetUploads.IsOfOtherWriter(file.Path))).ToList();
         if (waiting.TrueForAll(file => DatasetUploads.IsHeld(file.Path))) return waiting;
         var unloaded = await UnloadedList.ReadAsync(store, dataset, ct);
@@ -135,7 +135,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     private async Task RejectAsync(string dataset, List<ObjectInfo> files, bool isPseudonymised, Exception error, CancellationToken ct)
     {
         var table = await catalog.Log.FindAsync(dataset, ct);
-        var rejected = files.Where(file => !DatasetUploads.IsKnown(table, DeltaFiles.Describe(dataset, file)))
+        var rejected = files.Where(file => !UnloggedFiles.IsKnown(table, DeltaFiles.Describe(dataset, file)))
             .ToLookup(file => isPseudonymised || DatasetUploads.IsRenamed(file.Path));
         foreach (var file in rejected[true])
             await store.DeleteAsync(file.Container, file.Path, ct);

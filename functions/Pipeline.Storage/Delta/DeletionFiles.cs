@@ -25,7 +25,7 @@ internal sealed class DeletionFiles(NameState.Deleting deleting, Func<ObjectInfo
     private Predicate<string> InScope() => deleting.Mark.Scope switch
     {
         DeletionScope.Renamed => path => !IsCopiedBlob(path),
-        DeletionScope.Table => path => path != ViewFiles.PathOf(_dataset),
+        DeletionScope.Table => path => path != DatasetFolders.ViewOf(_dataset),
         DeletionScope.Log => WithOrigins(_logged).Contains,
         DeletionScope.Copy => WithOrigins(_logged).Concat(TableCopy.Settings.Select(name => $"{_dataset}/{name}")).ToHashSet().Contains,
         _ => _ => true,

@@ -102,6 +102,9 @@ internal sealed record DeltaProtocol
 /// <summary>The table's schema and settings.</summary>
 internal sealed record DeltaMetadata
 {
+    /// <summary>The property of the tables that Pipeline has made.</summary>
+    public const string OfPipeline = "pipeline.table";
+
     public required string Id { get; init; }
 
     public string? Name { get; init; }
@@ -133,11 +136,17 @@ internal sealed record DeltaFormat
 /// <summary>How far an application has written: its commits up to this number are in the table.</summary>
 internal sealed record DeltaTransaction
 {
+    /// <summary>Begins the id of an action that holds the record of a delivered file.</summary>
+    public const string DeliveryPrefix = "pipeline.delivery:";
+
     public required string AppId { get; init; }
 
     public long Version { get; init; }
 
     public long? LastUpdated { get; init; }
+
+    /// <summary>Whether this action takes one of Pipeline's records out of the table.</summary>
+    public bool EndsRecord() => Version < 0 && AppId.StartsWith(DeliveryPrefix, StringComparison.Ordinal);
 }
 
 /// <summary>A data file joins the table.</summary>

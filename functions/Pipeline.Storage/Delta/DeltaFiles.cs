@@ -1,6 +1,6 @@
 namespace Pipeline.Storage;
 
-/// <summary>Makes the actions that add and remove data files.</summary>
+/// <summary>Adds and removes the data files of tables.</summary>
 internal static class DeltaFiles
 {
     /// <summary>Says of a data file what the log needs to know.</summary>
@@ -37,4 +37,11 @@ internal static class DeltaFiles
             Tags = file.Tags,
         },
     };
+
+    /// <summary>Deletes a data file, with the list of its rows' origins.</summary>
+    public static async Task DeleteAsync(IObjectStore store, string dataset, string path, CancellationToken ct)
+    {
+        await store.DeleteAsync(DatasetFolders.Container, DatasetFolders.OriginsOf(dataset, path), ct);
+        await store.DeleteAsync(DatasetFolders.Container, path, ct);
+    }
 }

@@ -156,5 +156,5 @@ internal sealed partial class DeltaLog
     }
 
     private async Task<List<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(DeltaSnapshot table, CancellationToken ct) =>
-        (await DeltaLogListing.AllAsync(Store, table.Dataset, ct)).VersionsOf(table.Layout);
+        table.Layout.VersionsIn(await DeltaLogListing.AllAsync(Store, table.Dataset, ct));
 }

@@ -2,9 +2,7 @@ using System.Text.Json;
 
 namespace Pipeline.Storage;
 
-/// <summary>
-/// Reads the logs of Delta tables, as of the committed versions or as one transaction sees them. Its <see cref="Committer"/> adds versions.
-/// </summary>
+/// <summary>Reads the logs of Delta tables, as of the committed versions or as one transaction sees them.</summary>
 internal sealed partial class DeltaLog : IDisposable
 {
     private const int Attempts = 5;
@@ -23,7 +21,6 @@ internal sealed partial class DeltaLog : IDisposable
     {
         (Store, _time, Cache, Transaction) = (store, time, cache, transaction);
         (Writer, Transactions) = (new DeltaLogWriter(store), new TransactionStore(store, time));
-        Committer = transaction?.Mode == TransactionMode.Stages ? new StagingCommitter(this, transaction) : new PublishingCommitter(this);
     }
 
     public IObjectStore Store { get; }
@@ -32,9 +29,6 @@ internal sealed partial class DeltaLog : IDisposable
 
     /// <summary>The transaction whose staged commits this view sees; null for none.</summary>
     public OpenTransaction? Transaction { get; }
-
-    /// <summary>Stages commits in a statement of the transaction, and otherwise publishes them.</summary>
-    public ICommitter Committer { get; }
 
     /// <summary>Whether it reads logs as they are stored, without completing a transaction.</summary>
     public bool IgnoresTransactions { get; init; }

@@ -12,10 +12,6 @@ internal sealed class DeltaLogWriter(IObjectStore store)
     private const string Container = DatasetFolders.Container;
 
     private static readonly string s_noDigest = new('0', IdempotencyKey.DigestLength);
-    private static readonly int s_placeholderLength = Placeholder(s_noDigest).Length;
-
-    /// <summary>Whether an entry of a deleted table has been emptied. No commit that names a file or a column is so short.</summary>
-    public static bool IsPlaceholder(ObjectInfo entry) => entry.Length == s_placeholderLength;
 
     /// <summary>Creates an entry; null if another writer has done that.</summary>
     public async Task<ObjectInfo?> TryAppendAsync(string dataset, long entry, byte[] lines, CancellationToken ct)
@@ -146,23 +142,6 @@ internal sealed class DeltaLogWriter(IObjectStore store)
 
     /// <summary>Deletes a file of a log. The caller has made sure that no writer depends on its being there.</summary>
     public Task DeleteAsync(string path, CancellationToken ct) => store.DeleteAsync(Container, path, ct);
-
-    /// <summary>
-    /// Removes the local folder of a dataset if it has only a vacant log. A file system that ignores case has no room for another spelling
-    /// beside it. Once that has the folder, a late write under the old spelling is rejected.
-    /// </summary>
-    public static void RemoveIfVacant(string folder)
-    {
-        var log = new DirectoryInfo(Path.Combine(folder, DeltaPath.Log));
-        if (DirectoryListing.Names(folder) is not [DeltaPath.Log]) return;
-        var files = log.GetFiles();
-        var listed = files.Select(file => new ObjectInfo(Container, $"/{DeltaPath.Log}/{file.Name}", file.Length, "", default));
-        if (!new LogFolder("", [.. listed]).IsVacant) return;
-        // In this order, a crash leaves an interrupted deletion.
-        foreach (var file in files.OrderBy(file => char.IsDigit(file.Name[0])).ThenBy(file => file.Name, StringComparer.Ordinal))
-            PortableFile.Delete(file.FullName);
-        DurableFolder.RemoveEmpty(log.FullName, upTo: Path.GetDirectoryName(folder)!);
-    }
 
     private static byte[] Placeholder(string digest) => Erased(new DeltaCommitInfo { EngineInfo = "Pipeline", TxnId = digest });
 

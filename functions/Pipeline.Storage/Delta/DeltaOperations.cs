@@ -6,6 +6,9 @@ internal static class DeltaOperations
     /// <summary>Adds a column with a default.</summary>
     public const string Backfill = "ADD COLUMNS WITH DEFAULT";
 
+    /// <summary>Puts another table in the place of one that a transaction has dropped or renamed.</summary>
+    public const string Replace = "CREATE OR REPLACE TABLE AS SELECT";
+
     /// <summary>Whether its files may have other columns than the table: those of an upload, a job's result or a stream.</summary>
     public static bool IsPlainWrite(string operation) => operation is "WRITE" or "STREAMING UPDATE" or "REPLAY";
 
@@ -19,7 +22,7 @@ internal static class DeltaOperations
     /// <summary>Whether it drops, renames or fills a column. The files that it has not rewritten no longer fit the table.</summary>
     public static bool RewritesColumn(string operation) => operation is "DROP COLUMNS" or "RENAME COLUMN" or Backfill;
 
-    public static bool ReplacesTable(string operation) => operation is "CREATE OR REPLACE TABLE" or TableReplacement.Operation;
+    public static bool ReplacesTable(string operation) => operation is "CREATE OR REPLACE TABLE" or Replace;
 
     public static bool UpdatesRows(string operation) => operation is "UPDATE" or "MERGE";
 

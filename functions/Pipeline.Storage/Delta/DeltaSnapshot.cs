@@ -129,7 +129,7 @@ internal sealed class DeltaState
 
         Protocol = action.Protocol ?? Protocol;
         Metadata = action.MetaData ?? Metadata;
-        if (action.Txn is { Version: < 0 } ended && FileRecords.IsRecord(ended.AppId)) Transactions.Remove(ended.AppId);
+        if (action.Txn is { } ended && ended.EndsRecord()) Transactions.Remove(ended.AppId);
         else if (action.Txn is { } transaction) Transactions[transaction.AppId] = transaction;
         if (action.Add is { } add)
         {

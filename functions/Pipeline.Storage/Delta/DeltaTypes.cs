@@ -19,6 +19,13 @@ internal static class DeltaTypes
     /// <summary>Whether a value casts back to the type from <see cref="Stored(string)"/> without loss, so that it may be read as it was written.</summary>
     public static bool ComesBack(string type) => ParquetCarrier.Exact(type) is not null && DuckDbType.Parse(type).Name is not ("ENUM" or "\"NULL\"" or "NULL");
 
+    /// <summary>Whether two types are the same, however their field names are quoted.</summary>
+    public static bool AreEqual(DuckDbType a, DuckDbType b) => a.Name == b.Name && (a.Children.Count == 0
+        ? a.Text == b.Text
+        : a.Children.Count == b.Children.Count
+            && a.Children.Zip(b.Children)
+                .All(pair => pair.First.Field == pair.Second.Field && AreEqual(pair.First.Type, pair.Second.Type)));
+
     /// <summary>A stored type as the log has it.</summary>
     public static JsonNode Write(DuckDbType type) => type.Name switch
     {

@@ -13,7 +13,7 @@ internal static class FileOrigin
     private const string Writer = "pipeline.writer";
     private const string From = "pipeline.from";
     private const string To = "pipeline.to";
-    private const string Folder = "_windows";
+    private const string Folder = DatasetFolders.Origins;
 
     /// <summary>The writer of a file; null where none looks after it.</summary>
     public static string? WriterOf(DeltaAdd file) => file.Tags?.GetValueOrDefault(Writer);
@@ -26,7 +26,7 @@ internal static class FileOrigin
     public static bool IsTracked(DeltaAdd file) => WriterOf(file) is not null || UploadOrigin.NameOf(file) is not null;
 
     /// <summary>The list of a file's parts.</summary>
-    public static string ListOf(string dataset, string path) => $"{dataset}/{Folder}/{path[(path.LastIndexOf('/') + 1)..]}.json";
+    public static string ListOf(string dataset, string path) => DatasetFolders.OriginsOf(dataset, path);
 
     /// <summary>Says of a new file where its rows come from.</summary>
     public static async Task<DeltaAdd> TagAsync<T>(

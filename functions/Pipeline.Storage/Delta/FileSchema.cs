@@ -53,12 +53,6 @@ internal sealed class FileSchema
     // Other engines match names by case.
     private bool Accepts(string name, string type) => !NameScope.Same(name, Removal?.Column ?? "")
         && (!_byName.TryGetValue(name, out var column)
-            || (column.Name == name && (column.Type == type || AreEqual(DuckDbType.Parse(column.Type), DuckDbType.Parse(type)))));
-
-    /// <summary>Whether two types are the same, however their field names are quoted.</summary>
-    public static bool AreEqual(DuckDbType a, DuckDbType b) => a.Name == b.Name && (a.Children.Count == 0
-        ? a.Text == b.Text
-        : a.Children.Count == b.Children.Count
-            && a.Children.Zip(b.Children)
-                .All(pair => pair.First.Field == pair.Second.Field && AreEqual(pair.First.Type, pair.Second.Type)));
+            || (column.Name == name
+                && (column.Type == type || DeltaTypes.AreEqual(DuckDbType.Parse(column.Type), DuckDbType.Parse(type)))));
 }

@@ -28,20 +28,13 @@ internal interface ICommitter
     Task NotifyAsync(string dataset, ObjectInfo? marker, CancellationToken ct);
 }
 
-/// <summary>Commits so that all readers see the version at once.</summary>
-internal sealed class PublishingCommitter(DeltaLog log) : ICommitter
+/// <summary>Chooses the committer for a view of the logs.</summary>
+internal static class Committers
 {
-    public string FileOwner => "";
-
-    public bool MayCreate(NameState state) => state is NameState.Unused;
-
-    public async Task<CommitResult> TryCommitAsync(
-        string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
-        string? id = null, long? start = null) =>
-        await log.Transitions.TryCommitAsync(dataset, before, await log.InfoOfUserAsync(before, operation, id, ct), actions, start, ct);
-
-    public Task NotifyAsync(string dataset, CancellationToken ct) => SuccessMarkers.WriteAsync(log.Store, dataset, ct);
-
-    public Task NotifyAsync(string dataset, ObjectInfo? marker, CancellationToken ct) =>
-        SuccessMarkers.ReplaceAsync(log.Store, dataset, marker, ct);
+    extension(DeltaLog log)
+    {
+        /// <summary>Stages commits in a statement of a transaction, and otherwise publishes them.</summary>
+        public ICommitter Committer =>
+            log.Transaction is { Mode: TransactionMode.Stages } own ? new StagingCommitter(log, own) : new PublishingCommitter(log);
+    }
 }

@@ -5,6 +5,9 @@ namespace Pipeline.Storage;
 /// <summary>A listing of a <c>_delta_log</c> folder, or of its end.</summary>
 internal sealed class LogFolder(string dataset, IReadOnlyList<ObjectInfo> objects)
 {
+    /// <summary>The length of an entry that a deletion has emptied. No commit that names a file or a column is so short.</summary>
+    public const int PlaceholderLength = 191;
+
     public IReadOnlyList<ObjectInfo> Objects => objects;
 
     /// <summary>The first entry that is not of a deleted table.</summary>
@@ -33,24 +36,16 @@ internal sealed class LogFolder(string dataset, IReadOnlyList<ObjectInfo> object
     /// <summary>The commits before an entry that a deletion has not emptied.</summary>
     public List<ObjectInfo> UnerasedBefore(long entry) =>
     [
-        .. AllEntries.Where(one => one.File.Version < entry && !one.File.IsCheckpoint && !DeltaLogWriter.IsPlaceholder(one.Info))
+        .. AllEntries.Where(one => one.File.Version < entry && !one.File.IsCheckpoint && one.Info.Length != PlaceholderLength)
             .Select(one => one.Info),
     ];
 
     /// <summary>The commits and checkpoints of a copied history, by their versions.</summary>
-    public List<(DeltaLogFile File, ObjectInfo Info)> EntriesOf(CopiedHistory? history)
+    public List<(DeltaLogFile File, ObjectInfo Info)> EntriesOf(string? history)
     {
         if (history is null) return [];
-        var prefix = DeltaPath.InHistory("", history.Id);
+        var prefix = DeltaPath.InHistory("", history);
         return Parse(Named(prefix), path => path.Remove(path.LastIndexOf('/') + 1, prefix.Length));
-    }
-
-    /// <summary>The commits and checkpoints of a table, numbered by its own versions.</summary>
-    public List<(DeltaLogFile File, ObjectInfo Info)> VersionsOf(LogLayout layout)
-    {
-        var own = Entries.Where(one => one.File.Version >= layout.FirstEntry)
-            .Select(one => (File: one.File with { Version = one.File.Version - layout.Offset }, one.Info));
-        return [.. EntriesOf(layout.History), .. own.Where(one => one.File.IsCheckpoint || one.File.Version != layout.History?.Version)];
     }
 
     private static long? StartOf(string dataset, string path)

@@ -44,6 +44,14 @@ internal sealed partial record LogLayout(long Offset = 0, CopiedHistory? History
         ? DeltaPath.InHistory(DeltaPath.Commit(dataset, version), History.Id)
         : DeltaPath.Commit(dataset, version + Offset);
 
+    /// <summary>The commits and checkpoints of the table, numbered by its own versions.</summary>
+    public List<(DeltaLogFile File, ObjectInfo Info)> VersionsIn(LogFolder log)
+    {
+        var own = log.Entries.Where(one => one.File.Version >= FirstEntry)
+            .Select(one => (File: one.File with { Version = one.File.Version - Offset }, one.Info));
+        return [.. log.EntriesOf(History?.Id), .. own.Where(one => one.File.IsCheckpoint || one.File.Version != History?.Version)];
+    }
+
     public DeltaMetadata RecordIn(DeltaMetadata metadata)
     {
         if (Of(metadata) == this) return metadata;

@@ -27,7 +27,7 @@ internal sealed class LogReplay(IObjectStore store, string dataset)
     public DeltaSnapshot ToSnapshot() =>
         new(dataset, _state.VersionAt(Last), _committedAt, _state) { Checkpoint = _checkpoint, LogBytes = _bytes };
 
-    /// <summary>The table after some of <see cref="LogFolder.VersionsOf"/>.</summary>
+    /// <summary>The table after some of <see cref="LogLayout.VersionsIn"/>.</summary>
     public DeltaSnapshot ToSnapshot(LogLayout layout) => new(dataset, Last, _committedAt, _state) { Layout = layout };
 
     /// <summary>Applies the next commit.</summary>

@@ -382,7 +382,7 @@ public sealed class TableCommitter(
         var defaults = await ColumnDefaults.OfAsync(change, columns, ct);
         var conformer = new TableConformer(store, catalog, Rewriter, defaults);
         if (before is null) return await conformer.ApplyAsync(dataset, null, change, columns, ct);
-        if (change is { IsWhole: true, AppliesPolicy: false }) await DatasetRetention.EnsureKeepsColumnAsync(store, before, columns, ct);
+        if (change is { IsWhole: true, AppliesPolicy: false }) await RowRetention.EnsureKeepsColumnAsync(store, before, columns, ct);
         var validator = new TableValidator(store, catalog);
         await validator.CheckColumnsAsync(before, change, columns, ct);
         // Rows that are rejected need no conversion, but the rules apply to rows with their defaults.

@@ -68,7 +68,7 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
             var copies = await limited.ConvertAsync(dataset, files[i], footer, schema, ct);
             converted[i] = copies is [var one] ? [await FileOrigin.MoveAsync(store, dataset, one, files[i], ct)] : copies;
             // The footers of a large table do not fit the memory.
-            converted[i] = [.. converted[i]!.Select(copy => AddedRows.Like(Clustering.Like(copy, files[i]), files[i]) with
+            converted[i] = [.. converted[i]!.Select(copy => RewriteMarks.Like(Clustering.Like(copy, files[i]), files[i]) with
             {
                 Footer = files[i].Footer is null ? null : copy.Footer,
             })];

@@ -174,7 +174,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     private async Task RemoveLogAsync(DeltaSnapshot marked, CancellationToken ct)
     {
         var keepsView = ScopeOf(marked) != DeletionScope.Folder
-            && await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(marked.Dataset), ct) is not null;
+            && await store.FindAsync(DatasetFolders.Container, DatasetFolders.ViewOf(marked.Dataset), ct) is not null;
         if (!keepsView) await new ViewIndex(store).RemoveAsync(marked.Dataset, ct);
         var paths = (await DeltaLogListing.AllAsync(store, marked.Dataset, ct)).Objects.Select(file => file.Path)
             .Except([DeltaPath.Commit(marked.Dataset, marked.Entry)]).ToList();

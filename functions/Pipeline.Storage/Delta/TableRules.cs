@@ -214,5 +214,5 @@ internal static class TableRules
     public const string CreatedByJob = "pipeline.createdBy/";
 
     /// <summary>The setting of tables that Pipeline has made, and so looks after: their old files, logs and uploads.</summary>
-    public const string OfPipeline = "pipeline.table";
+    public const string OfPipeline = DeltaMetadata.OfPipeline;
 }

@@ -112,7 +112,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         TableRules.EnsureWritable(table, new TableChange("VACUUM"));
         if (!await WriteAsync(table, table.Removed.Values.Where(r => !gone.Contains(r.Path)), ct)) return;
         var folder = await DeltaLogListing.AllAsync(store, table.Dataset, ct);
-        var history = folder.EntriesOf(table.Layout.History);
+        var history = folder.EntriesOf(table.Layout.History?.Id);
         var old = folder.Entries.Where(f => f.File.Version < table.Entry || (f.File.Version == table.Entry && !f.File.IsCheckpoint));
         await Concurrent.ForEachAsync(old.Concat(history), file => file.File.IsCheckpoint
             ? log.Writer.DeleteAsync(file.File.Path, ct) : log.Writer.EraseAsync(table.Dataset, file.Info, ct), ct);
@@ -197,7 +197,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         await DeleteAsync(folder.Summaries.Where(file => DeltaPath.SummarizedVersionOf(file.Path) <= first), ct);
         foreach (var (file, _) in files.Where(f => f.File.Version < first || (f.File.IsCheckpoint && spare.Contains(f.File.Version))))
             await log.Writer.DeleteAsync(file.Path, ct);
-        foreach (var (file, _) in folder.EntriesOf(table.Layout.History).Where(_ => first >= table.Layout.FirstEntry))
+        foreach (var (file, _) in folder.EntriesOf(table.Layout.History?.Id).Where(_ => first >= table.Layout.FirstEntry))
             await log.Writer.DeleteAsync(file.Path, ct);
     }
 

@@ -14,7 +14,7 @@ internal static class FileRecords
     /// <summary>Beyond this, the oldest records without a defect go, because each snapshot holds them all in memory.</summary>
     public const int MaxRecords = 50_000;
 
-    private const string Prefix = "pipeline.delivery:";
+    private const string Prefix = DeltaTransaction.DeliveryPrefix;
 
     private static readonly ConditionalWeakTable<DeltaTransaction, FileRecord?> s_parsed = [];
     private static readonly ConditionalWeakTable<DeltaSnapshot, Dictionary<string, FileRecord>> s_byName = [];

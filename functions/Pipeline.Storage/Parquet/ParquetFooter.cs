@@ -32,7 +32,7 @@ public sealed record ParquetFooter(
             var isValid = DuckDbType.Parse(type).IsWellFormed && DeltaTypes.ComesBack(type)
                 && !type.Contains("ENUM(", StringComparison.Ordinal);
             var stored = ParquetCarrier.StoredColumns([new ColumnSchema(column.Name, type)])[0].Type;
-            return isValid && FileSchema.AreEqual(DuckDbType.Parse(stored), DuckDbType.Parse(column.Type)) ? type : column.Type;
+            return isValid && DeltaTypes.AreEqual(DuckDbType.Parse(stored), DuckDbType.Parse(column.Type)) ? type : column.Type;
         }
         catch (SqlException)
         {

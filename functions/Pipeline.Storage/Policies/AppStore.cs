@@ -11,8 +11,6 @@ internal sealed class AppStore(IObjectStore inner, DataFlow? flow = null)
 {
     public IObjectStore Inner { get; } = inner is AppStore other ? other.Inner : inner;
 
-    public DataAccess Access => DataAccess.Unrestricted;
-
     public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct) =>
         SendAsync(() => Inner.FindAsync(container, path, ct));
 

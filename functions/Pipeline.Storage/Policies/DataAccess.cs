@@ -2,27 +2,10 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>A store that enforces grants.</summary>
-internal interface IGuardedStore
+/// <summary>A guarded store that has grants.</summary>
+internal interface IGrantingStore : IGuardedStore
 {
     DataAccess Access { get; }
-
-    /// <summary>That layer of a store; null if it has none.</summary>
-    static IGuardedStore? Of(IObjectStore store)
-    {
-        while (store is IObjectStoreLayer layer and not IGuardedStore) store = layer.Inner;
-        return store as IGuardedStore;
-    }
-
-    /// <summary>Fetches the rules for a file of a store, if that has any.</summary>
-    static Task PrefetchAsync(IObjectStore store, string container, string path, CancellationToken ct) =>
-        Of(store)?.PrefetchAsync(container, path, ct) ?? Task.CompletedTask;
-
-    /// <summary>Checks and records all that opening a file would.</summary>
-    ValueTask EnsureReadableAsync(string container, string path, CancellationToken ct);
-
-    /// <summary>Fetches the rules for a file, so that opening or writing it need not wait for them. It decides nothing.</summary>
-    Task PrefetchAsync(string container, string path, CancellationToken ct);
 }
 
 /// <summary>A privilege of a user or a group, or an ownership.</summary>
@@ -53,7 +36,7 @@ internal class DataAccess
     public static DataAccess Unrestricted { get; } = new();
 
     /// <summary>The rules that a store enforces.</summary>
-    public static DataAccess Of(IObjectStore store) => IGuardedStore.Of(store)?.Access ?? Unrestricted;
+    public static DataAccess Of(IObjectStore store) => (IGuardedStore.Of(store) as IGrantingStore)?.Access ?? Unrestricted;
 
     /// <summary>The rights as a transaction sees them, with its staged tables and grants.</summary>
     public virtual DataAccess In(OpenTransaction? transaction) => this;

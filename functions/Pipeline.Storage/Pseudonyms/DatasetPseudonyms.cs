@@ -12,7 +12,7 @@ internal sealed record PseudonymColumns(IReadOnlyList<string> Columns, bool IsPe
 /// <summary>Keeps which columns of datasets are pseudonymised, and replaces the values of files before anybody can read them.</summary>
 public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, FooterReader footers)
 {
-    internal const string FileName = "_pseudonyms.json";
+    internal const string FileName = DatasetFolders.Pseudonyms;
     private const string Table = "file";
 
     /// <summary>For programs written against version 1.0, where the argument was optional: uses the key settings of the environment.</summary>

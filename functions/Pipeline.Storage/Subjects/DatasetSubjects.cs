@@ -45,7 +45,7 @@ internal sealed class DatasetSubjects(
         var (columns, rests) = (new ConcurrentBag<string>(), new ConcurrentBag<SubjectRest>());
         var inHistory = false;
         var files = (await ListFilesAsync(name, table, ct))
-            .Where(file => !DatasetFolders.IsPart(file.Path) && file.Path != ViewFiles.PathOf(name));
+            .Where(file => !DatasetFolders.IsPart(file.Path) && file.Path != DatasetFolders.ViewOf(name));
         await Parallel.ForEachAsync(files, new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct },
             SearchAsync);
 

@@ -32,7 +32,8 @@ internal sealed class ConflictCheck(DatasetCatalog catalog, TransactionRecord re
             return view == _table.View ? latest : throw TransactionStore.Conflict(_table.Name);
         }
 
-        foreach (var read in record.Reads.Where(read => read.Name == _table.Name)) await read.EnsureHoldsAsync(catalog.Log, latest, ct);
+        foreach (var read in record.Reads.Where(read => read.Name == _table.Name))
+            await Conflicts.EnsureReadHoldsAsync(catalog.Log, read, latest, ct);
         var others = await Conflicts.SinceAsync(catalog.Log, latest, _checked, ct);
         if (await others.WithTransactionAsync(commit, ct)) throw TransactionStore.Conflict(_table.Name);
         if (TableConstraints.Of(latest).Keys.Count > 0 && others.HasAddedRows)

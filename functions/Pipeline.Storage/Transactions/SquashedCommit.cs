@@ -55,7 +55,7 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
         var squashed = new SquashedCommit(
             table, operations[0], [.. new[] { protocol, metadata }.OfType<DeltaAction>(), .. positions, .. files.Actions]);
         if (table.IsReserved) return squashed;
-        return lastDrop >= 0 ? squashed with { Operation = TableReplacement.Operation, Replaces = true }
+        return lastDrop >= 0 ? squashed with { Operation = DeltaOperations.Replace, Replaces = true }
             : squashed with { Operation = OperationOf(operations, commits) };
     }
 
@@ -94,9 +94,9 @@ internal sealed record SquashedCommit(StagedTable Table, string Operation, IRead
 
         public void Add(DeltaAdd file)
         {
-            file = AddedRows.SkipIntermediate(file, _everAdded) with { DataChange = file.DataChange || convertsFiles };
+            file = RewriteMarks.SkipIntermediate(file, _everAdded) with { DataChange = file.DataChange || convertsFiles };
             _removed.Remove(file.Key);
-            _everAdded[AddedRows.IdOf(file.Path)] = _added[file.Key] = file;
+            _everAdded[RewriteMarks.IdOf(file.Path)] = _added[file.Key] = file;
         }
 
         public void Remove(DeltaRemove file) =>

@@ -8,7 +8,7 @@ internal sealed class StagedLog(DeltaLog log, TransactionRecord record)
 {
     /// <summary>The value of <see cref="StagedTable.Pseudonyms"/>.</summary>
     public static async Task<string?> PseudonymsOfAsync(IObjectStore store, string dataset, CancellationToken ct) =>
-        (await store.FindAsync(DatasetFolders.Container, DatasetPseudonyms.PathOf(dataset), ct))?.ETag;
+        (await store.FindAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.Pseudonyms}", ct))?.ETag;
 
     /// <summary>The version that the transaction has of a table.</summary>
     public async Task<DeltaSnapshot> ReadAsync(DeltaSnapshot latest, CancellationToken ct)

@@ -16,16 +16,16 @@ internal sealed class StagedViews(IObjectStore store, DeltaLog log)
 
     /// <summary>The value of <see cref="StagedTable.View"/>.</summary>
     public async Task<string?> VersionOfAsync(string name, CancellationToken ct) =>
-        (await store.FindAsync(DatasetFolders.Container, ViewFiles.PathOf(name), ct))?.ETag;
+        (await store.FindAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), ct))?.ETag;
 
     /// <summary>Deletes the view that had a reserved name, if any.</summary>
     public Task DeleteReplacedAsync(StagedTable table, CancellationToken ct) => table.View is { } etag
-        ? store.DeleteIfMatchAsync(DatasetFolders.Container, ViewFiles.PathOf(table.Name), etag, ct) : Task.CompletedTask;
+        ? store.DeleteIfMatchAsync(DatasetFolders.Container, DatasetFolders.ViewOf(table.Name), etag, ct) : Task.CompletedTask;
 
     /// <summary>Writes or deletes the file of a view, if a commit does that. Returns false if the name's lock is gone.</summary>
     public async Task<bool> TryPublishAsync(SquashedCommit commit, DeltaSnapshot locked, CancellationToken ct)
     {
-        var path = ViewFiles.PathOf(locked.Dataset);
+        var path = DatasetFolders.ViewOf(locked.Dataset);
         var head = await log.FindHeadAsync(locked.Dataset, ct);
         if (head?.Version != locked.Version || head.Metadata.Id != locked.Metadata.Id) return false;
         if (commit.View is not { } view)

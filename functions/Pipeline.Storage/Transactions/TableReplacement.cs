@@ -6,8 +6,6 @@ namespace Pipeline.Storage;
 /// </summary>
 internal static class TableReplacement
 {
-    public const string Operation = "CREATE OR REPLACE TABLE AS SELECT";
-
     // Other engines rely on these for as long as the log goes on.
     private static readonly string[] s_ofLog =
         ["delta.enableChangeDataFeed", "delta.logRetentionDuration", "delta.deletedFileRetentionDuration", "delta.enableExpiredLogCleanup"];

@@ -93,7 +93,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
         {
             var latest = await catalog.Log.FindAsync(read.Name, ct);
             if (latest?.State is NameState.Prepared) throw TransactionStore.Conflict(read.Name);
-            await read.EnsureHoldsAsync(catalog.Log, latest, ct);
+            await Conflicts.EnsureReadHoldsAsync(catalog.Log, read, latest, ct);
         }, ct);
 
     private async Task<TransactionRecord> DecideAsync(

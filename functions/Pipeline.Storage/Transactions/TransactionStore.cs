@@ -92,7 +92,7 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
             if (commit.OwnsFiles || commit.Effect == StagedEffect.CreatesTable)
                 paths = paths.Union(actions.Select(action => action.Add?.Path).OfType<string>().Where(DatasetFolders.IsTableFile));
             foreach (var path in paths)
-                await AttemptFiles.DeleteAsync(store, commit.Table, DeltaPath.ToObject(commit.Table, path), ct);
+                await DeltaFiles.DeleteAsync(store, commit.Table, DeltaPath.ToObject(commit.Table, path), ct);
             await store.DeleteAsync(Container, record.PathOf(commit), ct);
         }, ct);
 

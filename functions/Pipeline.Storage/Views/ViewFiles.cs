@@ -6,14 +6,13 @@ namespace Pipeline.Storage;
 /// <summary>Stores plain views. A view is one file in the folder of its name, so no reader can take it for an empty table.</summary>
 internal static class ViewFiles
 {
-    private const string FileName = "_view.json";
-
     /// <summary>The view of a name; null if there is none.</summary>
     public static async Task<ViewDefinition?> FindAsync(IObjectStore store, string name, CancellationToken ct)
     {
         try
         {
-            return await store.ReadJsonAsync<ViewDefinition>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct);
+            return await store.ReadJsonAsync<ViewDefinition>(DatasetFolders.Container, DatasetFolders.ViewOf(name),
+                JsonSerializerOptions.Web, ct);
         }
         catch (ObjectNotFoundException)
         {
@@ -30,13 +29,14 @@ internal static class ViewFiles
             var condition = replaces ? WriteCondition.None : WriteCondition.IfAbsent;
             await new ViewIndex(store).AddViewAsync(name, ct);
             await new DatasetNames(store).CreateAsync(
-                name, () => store.WriteAsync(DatasetFolders.Container, PathOf(name), new MemoryStream(json), condition, ct), ct);
+                name, () =>
+                    store.WriteAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), new MemoryStream(json), condition, ct), ct);
             return true;
         }
         catch (ConditionFailedException)
         {
             // An earlier attempt may have written it.
-            return (await store.TryReadAllAsync(DatasetFolders.Container, PathOf(name), ct)).AsSpan().SequenceEqual(json);
+            return (await store.TryReadAllAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), ct)).AsSpan().SequenceEqual(json);
         }
     }
 
@@ -48,7 +48,7 @@ internal static class ViewFiles
     public static async Task<bool> TryUpdateAsync(
         IObjectStore store, string name, Func<ViewDefinition, ViewDefinition> change, CancellationToken ct)
     {
-        var path = PathOf(name);
+        var path = DatasetFolders.ViewOf(name);
         while (await store.FindJsonAsync<ViewDefinition>(DatasetFolders.Container, path, JsonSerializerOptions.Web, ct) is var (view, etag))
         {
             try
@@ -73,7 +73,4 @@ internal static class ViewFiles
         if ((await relations.ProbeAsync(name, ct)).ViewFile is not null)
             throw new StorageException($"'{name}' is a view, so it cannot hold rows. Choose another name, or drop the view first.");
     }
-
-    /// <summary>The file of a view.</summary>
-    public static string PathOf(string name) => $"{name}/{FileName}";
 }

@@ -106,7 +106,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
     private static void FindParquet(ArrivalFolder folder)
     {
         var isForeign = folder.Table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == false;
-        var unknown = DatasetUploads.NotInLog(folder.Dataset, folder.Table, [.. folder.Objects.Values], includesCopies: true).ToHashSet();
+        var unknown = UnloggedFiles.NotInLog(folder.Dataset, folder.Table, [.. folder.Objects.Values], includesCopies: true).ToHashSet();
         var live = folder.Table?.Files.Keys.Select(key => DeltaPath.ToObject(folder.Dataset, key.Path)).ToHashSet() ?? [];
         foreach (var file in folder.Objects.Values.Where(file => ArrivalFolder.IsCandidate(file.Path)))
         {

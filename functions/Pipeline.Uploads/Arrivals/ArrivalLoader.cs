@@ -70,7 +70,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         var copied = await Concurrent.SelectAsync([.. files.Where(file => !DatasetUploads.IsRenamed(file.Path))], DescribeAsync, ct);
         var copies = copied.DistinctBy(copy => copy.Name).ToDictionary(copy => copy.Name);
         var table = folder.Table ?? await tables.AdoptOnlyAsync(folder.Dataset, files, copies, ct);
-        var unknown = files.Where(file => !DatasetUploads.IsKnown(table, DeltaFiles.Describe(folder.Dataset, file))).ToList();
+        var unknown = files.Where(file => !UnloggedFiles.IsKnown(table, DeltaFiles.Describe(folder.Dataset, file))).ToList();
         if (unknown.Count == 0) return;
         var known =
             await new KnownContent(catalog, tables, folder.Dataset).SettleAsync([.. copied.IntersectBy(unknown, one => one.File)], ct);
@@ -109,7 +109,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
     // Real values must not stay, in the file or in its error.
     private async Task DeleteRejectedAsync(ArrivalFolder folder, ObjectInfo file, CancellationToken ct)
     {
-        if (DatasetUploads.IsKnown(await tables.FindLogAsync(folder.Dataset, ct), DeltaFiles.Describe(folder.Dataset, file))) return;
+        if (UnloggedFiles.IsKnown(await tables.FindLogAsync(folder.Dataset, ct), DeltaFiles.Describe(folder.Dataset, file))) return;
         var entry = new UnloadedEntry(DatasetUploads.ShownName(file.Path), file.ETag, UnloadedCause.Rejected, folder.Now);
         await UnloadedList.AddAsync(Store, folder.Dataset, [entry with { IsDeleted = true }], ct);
         await Store.DeleteAsync(file.Container, file.Path, ct);
@@ -129,7 +129,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         await tables.CommitAsync(folder.Dataset, table =>
         {
             var lost = files.FindAll(file => table?.Files.GetValueOrDefault(file.Key)?.ModificationTime <= file.ModificationTime
-                && !DatasetUploads.IsKnown(table, file));
+                && !UnloggedFiles.IsKnown(table, file));
             var tombstones = lost.ConvertAll(file => table!.Files[file.Key] with { Size = file.Size });
             return lost.Count == 0 ? null : new TableChange("REJECT") { Removed = tombstones, Transactions = Forget(table!, lost, []) };
         }, ct);

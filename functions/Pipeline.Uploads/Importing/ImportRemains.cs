@@ -30,7 +30,7 @@ internal sealed class ImportRemains(IObjectStore store, JobSpecs specs, DatasetL
         foreach (var file in await CopyPins.Of(store).ListOwnAsync(dataset, table, ct))
         {
             if (runs.Exists(run => file.Path.Contains($".import~{run}-", StringComparison.Ordinal))
-                && !DatasetUploads.IsKnown(table, DeltaFiles.Describe(dataset, file)))
+                && !UnloggedFiles.IsKnown(table, DeltaFiles.Describe(dataset, file)))
                 await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
         }
     }

@@ -88,7 +88,7 @@ internal sealed partial class StorageClient(SimulatedStorage account, int host, 
 
     public async Task<List<string>> ListEmptyFoldersAsync(string container, CancellationToken ct) => !account.IsDataLake ? []
         : await SendAsync("LIST", container, "", () =>
-            Task.FromResult(FoldersOf(container).Except(account.Paths(container).SelectMany(EmptyFolders.Above)).ToList()));
+            Task.FromResult(FoldersOf(container).Except(account.Paths(container).SelectMany(IHierarchicalStore.Above)).ToList()));
 
     public Task DeleteFolderAsync(string container, string path, CancellationToken ct) => SendAsync("DELETE", container, path, async () =>
         !await Inner.HasObjectsAsync(container, $"{path}/", ct)
@@ -107,7 +107,7 @@ internal sealed partial class StorageClient(SimulatedStorage account, int host, 
     // Its sender cannot call back a request that is on its way.
     private Task<ObjectInfo> StoreAsync(string container, string path, byte[] content, WriteCondition condition)
     {
-        foreach (var folder in account.IsDataLake ? EmptyFolders.Above(path) : []) account.Folders[(container, folder)] = true;
+        foreach (var folder in account.IsDataLake ? IHierarchicalStore.Above(path) : []) account.Folders[(container, folder)] = true;
         return Inner.WriteAsync(container, path, new MemoryStream(content), condition, CancellationToken.None);
     }
 

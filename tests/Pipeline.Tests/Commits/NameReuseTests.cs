@@ -91,7 +91,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         const string Rename = "alter table visits rename to stays";
         await _sql.RunAsync("create table visits as select now() seen");
         await _sql.SendAsync(HttpMethod.Put, "datasets/visits/retention", """{ "column": "seen", "keep": "30d" }""");
-        using var held = _cluster.Storage.Hold(sent => sent is { IsChange: true, FullPath: $"datasets/stays/{DatasetRetention.FileName}" });
+        using var held = _cluster.Storage.Hold(sent => sent is { IsChange: true, FullPath: $"datasets/stays/{RowRetention.FileName}" });
         var renaming = new ClusterSession(_cluster).FailAsync(Rename);
         await held.Sent;
 
@@ -101,7 +101,7 @@ public sealed class NameReuseTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.Equal(ErrorCodes.WriteConflict, await renaming);
         Assert.Empty(await StoredData.PathsAsync(_cluster.Storage.Objects, "stays/"));
         Assert.Equal("2", await _sql.RunAsync(Rename, "select count(*) from stays"));
-        Assert.Contains($"stays/{DatasetRetention.FileName}", PathsOf("stays"));
+        Assert.Contains($"stays/{RowRetention.FileName}", PathsOf("stays"));
     }
 
     [Theory]

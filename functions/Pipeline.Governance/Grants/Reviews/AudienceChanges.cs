@@ -35,7 +35,7 @@ internal sealed class AudienceChanges(Audiences before, Audiences after)
     {
         var objects = changed.ToHashSet(StringComparer.OrdinalIgnoreCase);
         var relations = after.Check.Graph.Relations;
-        var all = await LakeListing.ReportAsync(store, relations, () => relations.ListAsync("", ct), ct);
+        var all = await relations.ReportAsync(() => relations.ListAsync("", ct), ct);
         var datasets = all.Where(one => !SchemaNames.IsTemporary(one.Name));
         var models = await store.ListFoldersAsync("models", "", ct);
         foreach (var subject in datasets.Select(one => DataUse.Dataset(one.Name)).Concat(models.Select(DataUse.Model)))

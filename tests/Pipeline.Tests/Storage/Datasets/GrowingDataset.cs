@@ -35,7 +35,7 @@ internal sealed class GrowingDataset : IDisposable
         var table = await TableAsync();
         return await Store.Inner.ListAsync(DatasetFolders.Container, "t/", default)
             .Where(file => file.Path.EndsWith(".parquet", StringComparison.Ordinal) && !DeltaPath.IsOfLog(file.Path))
-            .Where(file => !DatasetUploads.IsKnown(table, DeltaFiles.Describe("t", file))).Select(file => file.Path).ToListAsync();
+            .Where(file => !UnloggedFiles.IsKnown(table, DeltaFiles.Describe("t", file))).Select(file => file.Path).ToListAsync();
     }
 
     public string NextId() => $"{Interlocked.Increment(ref _ids):x12}";

@@ -199,7 +199,7 @@ public sealed class TableDeletionTests : IDisposable
     }
 
     private static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> VersionsAsync(DatasetBed bed) =>
-        (await DeltaLogListing.AllAsync(bed.Store, "d", default)).VersionsOf((await bed.Listing.Log.FindAsync("d", default))!.Layout);
+        (await bed.Listing.Log.FindAsync("d", default))!.Layout.VersionsIn(await DeltaLogListing.AllAsync(bed.Store, "d", default));
 
     // Only the log of another program's table goes with it.
     private static Task<CommitResult> CreateForeignAsync(DatasetBed bed) =>

@@ -1,0 +1,7 @@
+namespace Pipeline.Storage;
+
+/// <summary>A file as local Parquet.</summary>
+/// <param name="Parquet">The local file.</param>
+/// <param name="Footer">Its footer, with the columns' types as they were before Parquet stored them.</param>
+/// <param name="Warnings">What was guessed, skipped or changed.</param>
+internal sealed record ConvertedFile(string Parquet, ParquetFooter Footer, IReadOnlyList<string> Warnings);
