@@ -10,11 +10,7 @@ namespace Pipeline.Tests.Architecture;
 /// </summary>
 internal sealed class CallGraph
 {
-    private const BindingFlags Declared =
-        BindingFlags.DeclaredOnly | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
-
-    private static readonly Dictionary<short, OperandType> s_operands = typeof(OpCodes).GetFields()
-        .Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value, code => code.OperandType);
+    private const BindingFlags Declared = TypeReferences.Declared;
 
     private readonly Dictionary<MethodBase, HashSet<MethodBase>> _callees = [];
 
@@ -72,26 +68,7 @@ internal sealed class CallGraph
             foreach (var step in steps.Where(step => step.Name == "MoveNext")) yield return step;
         }
 
-        var il = method.GetMethodBody()?.GetILAsByteArray() ?? [];
-        var typeArguments = method.DeclaringType!.GetGenericArguments();
-        var methodArguments = method.IsGenericMethod ? method.GetGenericArguments() : null;
-        for (var at = 0; at < il.Length;)
-        {
-            var isLong = il[at] == 0xFE;
-            var operand = s_operands[isLong ? (short)(0xFE00 | il[at + 1]) : il[at]];
-            at += isLong ? 2 : 1;
-            if (operand == OperandType.InlineMethod)
-                yield return Definition(method.Module.ResolveMethod(BitConverter.ToInt32(il, at), typeArguments, methodArguments)!);
-            at += operand switch
-            {
-                OperandType.InlineNone => 0,
-                OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
-                OperandType.InlineVar => 2,
-                OperandType.InlineI8 or OperandType.InlineR => 8,
-                OperandType.InlineSwitch => 4 + (4 * BitConverter.ToInt32(il, at)),
-                _ => 4,
-            };
-        }
+        foreach (var callee in TypeReferences.OperandsOf(method, [OperandType.InlineMethod])) yield return Definition((MethodBase)callee);
     }
 
     // Without type arguments. The methods of arrays have no definition.
