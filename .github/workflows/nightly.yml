@@ -45,3 +45,12 @@ jobs:
         if: runner.os != 'Linux'
         shell: bash
         run: CI=false dotnet test Pipeline.sln
+  mutations:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - run: bash .ci/mutations

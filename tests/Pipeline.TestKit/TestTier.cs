@@ -22,4 +22,8 @@ internal static class TestTier
     /// <summary>The seed in <c>PIPELINE_SEED</c>, or else the test's own.</summary>
     public static int Seed(int fallback) =>
         int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : fallback;
+
+    /// <summary>The seed in <c>PIPELINE_SEED</c>, or else today's date, such as 20270104. Over time, the gate then tries many.</summary>
+    public static int DailySeed() =>
+        Seed(int.Parse(DateTime.UtcNow.ToString("yyyyMMdd", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture));
 }

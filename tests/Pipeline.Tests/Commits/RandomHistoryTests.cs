@@ -46,7 +46,7 @@ public sealed class RandomHistoryTests
     [Trait("Tier", "Full")]
     public async Task Sessions_UnderFaults_SeeWhatTheModelAllows(int number)
     {
-        var seed = TestTier.Seed(0) + number;
+        var seed = TestTier.DailySeed() + number;
         await using var cluster = await TestCluster.StartAsync(seed);
         var history = await History.StartAsync(cluster, $"Seed {seed}");
         var random = new Random(seed);
