@@ -201,6 +201,8 @@ public sealed class QueryPlanner
             var logical = new LogicalPlan(compiler, read, query);
             var selectsPartitions = volatility is null && logical.SelectsPartitions;
             plan = plan with { Reads = reads.ConvertAll(logical.Narrow), SelectsPartitions = selectsPartitions };
+            // Only a job stores its result.
+            if (Shortcuts is null) plan = plan with { Reads = [.. plan.Reads.Select(logical.WithPeriod)] };
             if (Shortcuts is not null && functions.WhyOneTask is null && TakeShortcut(plan, logical, Shortcuts) is { } quick) return quick;
             if (reason is not null) return plan;
             var sizes = measure is null ? TableSizes.Unmeasured(large!.Name) : await measure(plan.Reads);

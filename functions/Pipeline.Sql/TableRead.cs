@@ -11,4 +11,7 @@ public sealed record TableRead(string Table, IReadOnlyList<string> Columns, Scan
 
     /// <summary>How many of the row groups that pass the filter are read; null for all. It is not stored.</summary>
     internal int? MaxRowGroups { get; init; }
+
+    /// <summary>The period of the rows that are needed; null for all time. It is not stored.</summary>
+    internal PeriodFilter? Period { get; init; }
 }

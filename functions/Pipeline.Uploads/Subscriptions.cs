@@ -44,7 +44,7 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
     private static (string Id, string Receipt) JobOf(Subscription subscription, UploadManifest upload)
     {
         var fingerprint = Fingerprint.Of(subscription.Path, subscription.ETag, upload.Fingerprint);
-        return ($"sub-{fingerprint}", $"{subscription.Path[..^".json".Length]}/{fingerprint}.json");
+        return ($"sub-{fingerprint}", $"{subscription.ReceiptFolder}{fingerprint}.json");
     }
 
     // After a restore, every upload of the past is reported again.
@@ -65,8 +65,7 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
                 return;
             if (subscription.FaultAmong(all) is { } loop)
                 throw new SpecException([loop]);
-            await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, cancellationToken);
-            await receipts.WriteAsync(receipt, id, [], cancellationToken);
+            if (await SubmitAsync() is { } started) await receipts.WriteAsync(receipt, started, [], cancellationToken);
         }
         catch (ConflictException)
         {
@@ -83,6 +82,19 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
         {
             logger.LogWarning("The subscription {Spec} was rejected: {Faults}", subscription.Path, e.Message);
             await RejectAsync(e.Faults);
+        }
+
+        // A refresh that must wait for another gets no receipt, so the sweep starts it later.
+        async Task<string?> SubmitAsync()
+        {
+            if (SubscribedRefresh.AppliesTo(subscription))
+            {
+                return await receipts.WrittenAtAsync(receipt, cancellationToken) is not null ? null
+                    : await new SubscribedRefresh(jobs, receipts, store, subscription).TryStartAsync(client, cancellationToken);
+            }
+
+            await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, cancellationToken);
+            return id;
         }
 
         async Task RejectAsync(IReadOnlyList<SpecFault> faults)

@@ -24,6 +24,10 @@ public sealed record BatchOutcome(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<ColumnDrift>? Drift { get; init; }
 
+    /// <inheritdoc cref="JobOutput.VersionsRead"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyDictionary<string, long>? VersionsRead { get; init; }
+
     /// <summary>What a statement did; null for a query.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal StatementEffect? Effect { get; init; }

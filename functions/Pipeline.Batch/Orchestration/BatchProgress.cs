@@ -122,6 +122,7 @@ internal sealed class BatchProgress(Action<JobState> show)
             // The final task has the statement's notices, which the warnings of many files must not displace.
             Warnings = ReadWarnings.Join(final.Report.Warnings, _sum.Warnings),
             Drift = final.Drift,
+            VersionsRead = final.VersionsRead,
             Summary = final.Effect?.Summary,
             RowsAffected = final.Effect?.Rows,
         };

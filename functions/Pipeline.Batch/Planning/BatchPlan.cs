@@ -91,6 +91,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal IReadOnlyList<DataSource>? Sources { get; init; }
 
+    /// <summary>The versions that it records with what it writes or exports; null if it records none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<SourceRead>? Reads { get; init; }
+
     /// <summary>The warnings that come with its result; null for none.</summary>
     [JsonInclude]
     internal IReadOnlyList<string>? Warnings { get; init; }

@@ -133,6 +133,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             Export = spec.Export,
             TargetLog = await TargetLog.FindAsync(job.Relations, lowered, cancellationToken),
             Sources = await OutputSources.FindAsync(lowered, open, plan),
+            Reads = await OutputReads.FindAsync(job, query, plan, cancellationToken),
             Notes = lowered.Statement?.Refresh is { } refresh
                 ? [$"Refresh: {refresh.Mode}, because {refresh.Reason}.", .. plan.Notes] : plan.Notes,
             Positions =

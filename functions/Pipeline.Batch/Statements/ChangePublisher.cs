@@ -177,7 +177,7 @@ internal sealed class ChangePublisher(
             Removed = changes.Removed,
             Sources = writesRows ? plan.Sources : null,
             Columns = writesRows ? plan.Statement.Evolved : null,
-            Transactions = positions,
+            Transactions = [.. positions, .. ReadRecord.AfterMixing(table, writesRows ? plan.Sources : null)],
         };
     }
 

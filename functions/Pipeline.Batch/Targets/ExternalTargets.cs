@@ -63,11 +63,15 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
     {
         await RecordExportAsync(publisher.Store, plan, $"{export}", ct);
         var exports = new ConnectionExports(publisher.Datasets);
-        var layout = new ExportLayout(export.Options ?? ExportOptions.None, await FindWarningsAsync(publisher.Datasets, plan, ct) ?? []);
-        ReadWarnings.Add(layout.Warnings);
+        var tables = DataUse.Datasets((plan.Sources ?? []).Where(source => source.Via is null).Select(source => source.Name)).ToList();
+        // A file outlives its job, so nothing cached is good enough for it.
+        var issues = await new TableHealth(publisher.Datasets, usesCache: false).FindAllAsync(tables, ct);
+        var layout = await LayoutAsync(publisher.Datasets, plan, issues, ct);
         try
         {
             var (rows, bytes) = await publisher.Inputs.ExportResultAsync(plan, export, layout, plan.ResultFiles(run), exports, ct);
+            var health = export.Format == ResultFormat.Xlsx ? ExportState.DigestOf(issues) : null;
+            await new ExportState(tables, plan.Reads ?? [], health).WriteAsync(publisher.Store, run.JobId, ct);
             return StatementSummary.Numbers(rows, bytes);
         }
         catch (ConflictException e)
@@ -77,14 +81,12 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
         }
     }
 
-    // A file outlives its job, so nothing cached is good enough for it.
-    private static Task<IReadOnlyList<string>?> FindWarningsAsync(DatasetCatalog datasets, BatchPlan plan, CancellationToken ct)
+    private async Task<ExportLayout> LayoutAsync(DatasetCatalog datasets, BatchPlan plan, List<HealthIssue> issues, CancellationToken ct)
     {
-        var read = (plan.Sources ?? []).Where(source => source.Via is null).ToList();
-        var use = new DataUse("", read.ConvertAll(source => source.Name), [])
-        {
-            ViewSources = [.. read.Where(source => source is not { Through: null, ReadBy: null }).Select(source => source.Name)],
-        };
-        return new TableHealth(datasets, usesCache: false).WarnAllAsync(use, ct);
+        var (named, options) = (OutputReads.NamedTables(plan), export.Options ?? ExportOptions.None);
+        ReadWarnings.Add(issues.ConvertAll(issue => issue.ToWarning(named.Contains(issue.Table))));
+        if (export.Format != ResultFormat.Xlsx) return new ExportLayout(options, []);
+        var (warnings, sources) = await new SourceReporter(datasets, named).DescribeAsync(plan.Reads ?? [], issues, ct);
+        return new ExportLayout(options, warnings) { Sources = sources };
     }
 }

@@ -138,7 +138,7 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
         var readsOutput = plan.Tables.Any(read => read.Dataset == output.Dataset);
         var invalidated = output.Mode == BatchOutputSpec.Replace && !readsOutput
             ? ReadPosition.AfterReplace(table, isEmpty: added.All(file => DeltaStatistics.Rows(file.Stats) == 0)) : [];
-        return Describe(new TableChange(Operation)
+        var change = new TableChange(Operation)
         {
             Added = readsOutput && removed.Count > 0 ? [.. added.Select(RewriteMarks.AsRestatement)] : added,
             Removed = removed,
@@ -149,7 +149,8 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
             IsWhole = whole,
             DeclaresTypes = whole ? false : null,
             Transactions = [.. positions.UnionBy(invalidated, txn => txn.AppId)],
-        });
+        };
+        return Describe(change with { Transactions = [.. change.Transactions, .. OutputReads.Record(plan, table, change)] });
 
         // An incremental run does not write the rows of an earlier one again.
         bool IsRepeated(DeltaAdd file) => plan.Positions.Count == 0 && BatchFiles.IsOf(run.JobId, file.Path);

@@ -10,7 +10,10 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
 
     private readonly SmallCommitter _small = new(publisher);
 
-    public async Task<BatchOutcome> RunAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken ct)
+    public async Task<BatchOutcome> RunAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken ct) =>
+        await EndAsync(plan, run, first, ct) with { VersionsRead = OutputReads.VersionsOf(plan) };
+
+    private async Task<BatchOutcome> EndAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken ct)
     {
         ReadWarnings.Add(plan.Warnings);
         ReadWarnings.Add(plan.Statement?.Notices);

@@ -48,7 +48,9 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
         var (id, stored, output) = (TargetLog.CommitIdOf(run), ViewState.Of(view), plan.Output!);
         if (stored?.Run == id) return null;
         if (stored?.Run != Previous || (stored is null && view is not null)) throw new WriteConflictException(output.Dataset);
-        var state = State! with { Run = id, Version = (view?.Version ?? -1) + 1 };
+        // The query of any other refresh has conditions of its own.
+        var periods = Mode == Full ? PeriodsOf(plan) : stored!.Periods;
+        var state = State! with { Run = id, Version = (view?.Version ?? -1) + 1, Periods = periods };
         if (log.Committer is StagingCommitter staging) state = AsStaged(state, output.Dataset, await staging.RunningAsync(ct));
         var change = new TableChange(plan.Statement!.Operation)
         {
@@ -73,6 +75,10 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
         return removed.Count == replaced.Count && !(await Conflicts.SinceAsync(log, view, Version!.Value, ct)).WithTableRead
             ? change with { Removed = removed } : throw new WriteConflictException(output.Dataset);
     }
+
+    private static Dictionary<string, PeriodFilter>? PeriodsOf(BatchPlan plan) =>
+        plan.Reads?.Where(read => read.Period is not null).DistinctBy(read => read.Dataset).ToList() is { Count: > 0 } reads
+            ? reads.ToDictionary(read => read.Dataset, read => read.Period!) : null;
 
     // Staged versions get other numbers at the COMMIT. So the view records those before the transaction, and its next refresh is full.
     private ViewState AsStaged(ViewState state, string view, TransactionRecord transaction)

@@ -37,6 +37,10 @@ public sealed record JobOutput(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? RowsAffected { get; init; }
 
+    /// <summary>For an export, a refresh or a report, the version that it read of each table in its query; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, long>? VersionsRead { get; init; }
+
     /// <summary>The paths of all files. Those that are not listed are named like the first one, with their own number at the end.</summary>
     internal IEnumerable<string> AllFiles()
     {

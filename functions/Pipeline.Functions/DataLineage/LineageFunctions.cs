@@ -28,20 +28,9 @@ public sealed class LineageFunctions(
         await new JobLineage(jobs, schedules, client).AddToAsync(graph, cancellationToken);
         graph.AddFreshness(await new FreshnessMonitor(datasets, schedules.Time).ReadAsync(cancellationToken));
         graph.Retain([.. await datasets.Access.FilterAsync(graph.Ids, id => id, cancellationToken)]);
-        var health = new TableHealth(catalog);
+        var health = new LineageHealth(catalog);
         var nodes =
-            await Concurrent.SelectAsync(graph.ToView().Nodes, node => WithHealthAsync(node, health, cancellationToken), cancellationToken);
+            await Concurrent.SelectAsync(graph.ToView().Nodes, node => health.AddToAsync(node, cancellationToken), cancellationToken);
         return Responses.Ok(new LineageView(nodes));
-    }
-
-    // The lineage has the more exact reason for being stale or having failed.
-    private static async Task<LineageNode> WithHealthAsync(LineageNode node, TableHealth health, CancellationToken ct)
-    {
-        if (node.Id != DataUse.Dataset(node.Name) || node is { State: LineageState.Missing } or { Kind: "external" }) return node;
-        if (await health.FindThroughViewsAsync(node.Name, ct) is not { Count: > 0 } issues) return node;
-        var state = Enum.Parse<LineageState>($"{HealthIssue.StateOf(node.Name, issues)}");
-        node = node with { Warnings = await health.DescribeAsync(issues, ct) };
-        var isKnown = node.State == state || node.State is LineageState.Failed or LineageState.Running;
-        return isKnown ? node : node with { State = state, Detail = node.Warnings[0] };
     }
 }

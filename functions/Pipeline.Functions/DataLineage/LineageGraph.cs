@@ -72,7 +72,7 @@ internal sealed class LineageGraph
             var cause = node.State != LineageState.Fresh ? null : node.Inputs.Select(input => this[input]).Select(input =>
                 input.State is LineageState.Stale or LineageState.Failed ? $"{input.Name} is {input.State.ToString().ToLowerInvariant()}."
                 : input.State == LineageState.Missing && node.Kind.EndsWith("view", StringComparison.Ordinal) ? $"{input.Name} is missing."
-                : node.Kind is "dataset" or "model" && changedAt.GetValueOrDefault(input.Id) is { } changed
+                : node is { Kind: "dataset" or "model", HasPeriods: false } && changedAt.GetValueOrDefault(input.Id) is { } changed
                     && changed > node.UpdatedAt && changed > RanAt.GetValueOrDefault(id) ? $"{input.Name} is newer."
                 : null).FirstOrDefault(reason => reason is not null);
             ordered.Add(this[id] = cause is null ? node : node with { State = LineageState.Stale, Detail = cause });

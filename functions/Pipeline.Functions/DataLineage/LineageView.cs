@@ -36,6 +36,9 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
 
     /// <summary>How it stands against its freshness target; absent if it has none.</summary>
     public FreshnessView? Freshness { get; init; }
+
+    /// <summary>Whether it records the periods that it has read, so that a newer input need not make it stale.</summary>
+    internal bool HasPeriods { get; init; }
 }
 
 /// <summary>How a node of the lineage stands.</summary>

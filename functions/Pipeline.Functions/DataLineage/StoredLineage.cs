@@ -91,14 +91,15 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
             var relation = await _datasets.Relations.FindAsync(dataset.Name, ct);
             if (relation.Table is not { } table) return node;
             node = node with { State = LineageState.Fresh, UpdatedAt = table.CommittedAt, JobId = WriterOf(table) };
-            if (relation is DeltaTable) return node;
+            if (relation is DeltaTable)
+                return node with { HasPeriods = ReadRecord.Of(table).Exists(record => record.Reads.Any(read => read.Period is not null)) };
             node = node with { Kind = RelationKind.MaterializedView.Noun() };
             if (relation is not RefreshedView { State: var view }) return node with { JobId = null };
             var direct = view.Sources.Where(source => !ViewDefinition.IsSourceName(source.Table));
             node = node with { Inputs = [.. direct.Select(s => DataUse.Dataset(s.Dataset)).Distinct()] };
             foreach (var source in view.Sources)
             {
-                if (await HasChangedAsync(source, ct) is not { } hasChanged) node = node with { State = LineageState.Unknown };
+                if (await HasChangedAsync(table, view, source, ct) is not { } hasChanged) node = node with { State = LineageState.Unknown };
                 else if (hasChanged) return node with { State = LineageState.Stale, Detail = $"{source.Dataset} has changed." };
             }
 
@@ -107,16 +108,16 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
     }
 
     // Null if that is unknown.
-    private async Task<bool?> HasChangedAsync(ViewSource source, CancellationToken ct)
+    private async Task<bool?> HasChangedAsync(DeltaSnapshot table, ViewState state, ViewSource source, CancellationToken ct)
     {
         if (ConnectedName.Is(source.Dataset)) return null;
-        if (source.Version is not { } version)
+        if (source.Version is null)
         {
             var view = (await _datasets.Relations.FindDefinitionAsync(source.Dataset, ct))?.View;
             return view is null ? null : Jobs.Staleness.FingerprintOf(view) != source.Schema;
         }
 
-        return await ViewDependencies.HaveFollowedAsync(_datasets, source, version, ct);
+        return await new Jobs.ReadChecks(_datasets, table).HasChangedAsync(state.ReadOf(source), ct) ?? true;
     }
 
     private Task<LineageNode> ViewAsync(string name, CancellationToken ct)

@@ -30,6 +30,8 @@ internal sealed record MaintenanceDuty(
         OverTables("dropped-tables", (tables, _, cursor, ct) => tables.ExpireDroppedTablesAsync(cursor, ct)),
         OverTables("vacant-logs", (tables, _, cursor, ct) => tables.ExpireVacantLogsAsync(cursor, ct)),
         Of<CompactionFunctions>("empty-folders", OfTables, (tables, _, ct) => tables.RemoveEmptyFoldersAsync(ct)),
+        new("source-reads", nameof(HealthWatch), (services, _, cursor, ct) =>
+            ActivatorUtilities.CreateInstance<ReadMaintenance>(services).RunAsync(cursor, ct)),
         OverTables("row-retention", (tables, _, cursor, ct) => tables.ExpireRowsAsync(cursor, ct)),
         OverTables("compaction", (tables, client, cursor, ct) => tables.CompactAllAsync(client, cursor, ct)),
         Of<QueryHistory>("query-history", OfJobs, (queries, _, ct) => queries.SweepAsync(ct)),

@@ -51,7 +51,7 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
 public sealed record JobReceipt(
     string Source, bool Accepted, string? JobId, IReadOnlyList<SpecFault> Errors, DateTimeOffset At, string? Schedule = null)
 {
-    /// <summary>For the inbox, the ETag of the spec; null before version 1.4.</summary>
+    /// <summary>For the inbox, the ETag of the spec; null before version 1.4. For a subscribed refresh, a hash of its sources.</summary>
     [JsonInclude]
     internal string? SourceVersion { get; init; }
 }

@@ -3,8 +3,9 @@ using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
-/// <summary>Keeps the <see cref="HealthAlarms"/> up to date. It runs every minute.</summary>
-internal sealed class HealthWatch(JobService jobs, FreshnessMonitor freshness, IObjectStore store, TimeProvider time)
+/// <summary>Keeps the <see cref="HealthAlarms"/> and subscribed workbooks up to date. It runs every minute.</summary>
+internal sealed class HealthWatch(
+    JobService jobs, FreshnessMonitor freshness, IObjectStore store, DatasetCatalog datasets, JobReceipts receipts, TimeProvider time)
 {
     // Listings are the main cost of an idle app.
     private const int MinutesIfIdle = 5;
@@ -38,6 +39,8 @@ internal sealed class HealthWatch(JobService jobs, FreshnessMonitor freshness, I
             FailedLoads = [.. failedLoads.OfType<HealthAlarm>()],
         };
         await alarms.ReplaceAsync(store, stored, ct);
+        var renewal = new WorkbookRenewal(jobs, datasets, receipts);
+        await Task.WhenAll(all.Where(WorkbookRenewal.AppliesTo).Select(one => renewal.RunAsync(client, one, all, ct)));
     }
 
     private async Task<List<StoredSchedule>> ListLoadsAsync(CancellationToken ct)

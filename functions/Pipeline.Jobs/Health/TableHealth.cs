@@ -82,7 +82,26 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         return names.Zip(await Concurrent.SelectAsync(names, name => FindAsync(name, ct), ct)).ToDictionary();
     }
 
-    private static IEnumerable<string> SourcesOf(DeltaSnapshot table, bool onlyDirect = false)
+    /// <summary>The issues of some tables and of their sources.</summary>
+    public async Task<List<HealthIssue>> FindAllAsync(IEnumerable<string> names, CancellationToken ct) =>
+        [.. (await Task.WhenAll(names.Where(IsStored).Select(name => FindAsync(name, ct)))).SelectMany(issues => issues).Distinct()];
+
+    /// <summary>The issues of an export's tables, and whether they have changed since. Null if a table has no log.</summary>
+    public async Task<(List<HealthIssue> Issues, bool? HasChanged)> CheckExportAsync(ExportState export, CancellationToken ct)
+    {
+        var checks = new ReadChecks(_ofApp, result: null);
+        var issues = await new TableHealth(_ofApp).FindAllAsync(export.Tables, ct);
+        var changed = await Concurrent.SelectAsync(export.Reads, read => checks.HasChangedAsync(read, ct), ct);
+        if (changed.Contains(true)) return (issues, true);
+        foreach (var name in export.Tables.Except(export.Reads.Select(read => read.Dataset)))
+        {
+            if (!IsStored(name) || await _ofApp.Relations.FindAsync(name, ct) is not StoredDefinition) return (issues, null);
+        }
+
+        return (issues, changed.Contains(null) ? null : false);
+    }
+
+    public static IEnumerable<string> SourcesOf(DeltaSnapshot table, bool onlyDirect = false)
     {
         var current = TableLineage.Of(table.Metadata).Sources
             .Where(source => source is { IsReplaced: false, EndedAt: null } && (source.Via is null || !onlyDirect));
@@ -90,7 +109,7 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         return DataUse.Datasets(current.Select(source => source.Name)).Union(ofView).Where(name => IsStored(name) && name != table.Dataset);
     }
 
-    private static bool IsStored(string name) => ObjectName.IsSegment(name) && !ConnectedName.Is(name) && !SchemaNames.IsTemporary(name);
+    public static bool IsStored(string name) => ObjectName.IsSegment(name) && !ConnectedName.Is(name) && !SchemaNames.IsTemporary(name);
 
     private static IEnumerable<HealthIssue> InLog(DeltaSnapshot table)
     {
@@ -111,11 +130,8 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         }
     }
 
-    private async Task<List<HealthIssue>> FindAsync(DataUse use, CancellationToken ct)
-    {
-        var found = await Task.WhenAll(use.InputDatasets.Except(use.OutputDatasets).Where(IsStored).Select(name => FindAsync(name, ct)));
-        return [.. found.SelectMany(issues => issues).Distinct().Where(issue => !use.OutputDatasets.Contains(issue.Table))];
-    }
+    private async Task<List<HealthIssue>> FindAsync(DataUse use, CancellationToken ct) =>
+        (await FindAllAsync(use.InputDatasets.Except(use.OutputDatasets), ct)).FindAll(issue => !use.OutputDatasets.Contains(issue.Table));
 
     private Task<HealthAlarms> ReadAlarmsAsync(CancellationToken ct) => _ofApp.Relations.OnceAsync(
         "", nameof(HealthAlarms), () => _cache.GetAsync(nameof(HealthAlarms), () => HealthAlarms.ReadAsync(_ofApp.Store, ct)));
@@ -158,26 +174,10 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         }
     }
 
-    // A freshness target says how far behind a table may be. Any other copy is a snapshot, unless files are still being delivered.
     private async Task<List<HealthIssue>> FindLagAsync(DeltaSnapshot table, CancellationToken ct)
     {
-        var name = table.Dataset;
-        if ((await ReadAlarmsAsync(ct)).WithTargets.Contains(name)) return [];
-        if (ViewState.Of(table) is { } view)
-        {
-            var changed = await Concurrent.SelectAsync(view.Sources, HasChangedAsync, ct);
-            return changed.Contains(true)
-                ? [new(name, HealthCause.Behind, $"a source of '{name}' has changed since its last refresh.")] : [];
-        }
-
-        var sources = await Concurrent.SelectAsync([.. SourcesOf(table, onlyDirect: true)], one => _ofApp.Relations.FindAsync(one, ct), ct);
-        // The times of blobs are whole seconds.
-        var written = table.CommittedAt.AddSeconds(1);
-        return sources.Any(source => FileRecords.Of(source.Table).Values.Any(file => file.Hash is not null && file.At > written))
-            ? [new(name, HealthCause.Behind, $"a source of '{name}' has loaded files since it was written.")] : [];
-
-        async Task<bool> HasChangedAsync(ViewSource source) =>
-            IsStored(source.Dataset) && source.Version is { } read && await ViewDependencies.HaveFollowedAsync(_ofApp, source, read, ct);
+        var hasTarget = (await ReadAlarmsAsync(ct)).WithTargets.Contains(table.Dataset);
+        return await new SourceLag(_ofApp, table, hasTarget).FindAsync(ct) is { } lag ? [new(table.Dataset, HealthCause.Behind, lag)] : [];
     }
 
     private sealed class Cache(DatasetCatalog catalog)

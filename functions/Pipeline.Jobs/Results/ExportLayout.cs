@@ -7,6 +7,9 @@ namespace Pipeline.Jobs;
 /// <param name="Warnings">What is wrong with the rows. A workbook opens with a sheet that says so.</param>
 internal sealed record ExportLayout(ExportOptions Options, IReadOnlyList<string> Warnings)
 {
+    /// <summary>What a workbook's last sheet says; null for no such sheet.</summary>
+    public SourceReport? Sources { get; init; }
+
     /// <summary>That of a download, which has its own option for formulas.</summary>
     public static ExportLayout Plain { get; } = new(new ExportOptions { EscapesFormulas = false }, []);
 }

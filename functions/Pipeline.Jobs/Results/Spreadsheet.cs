@@ -48,7 +48,13 @@ internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnly
     {
         if (_columns.Count > MaxColumns) throw TooLarge($"{MaxColumns:N0} columns", $"{_columns.Count:N0}");
         if (_columns.Count == 0) throw new ConflictException("The sheets would have no column. Select more than that of SHEET_BY.");
-        var sheets = await MeasureAsync(ct);
+        await PageSetup.ApplyAsync(path, await WriteSheetsAsync(path, await MeasureAsync(ct), ct), ct);
+    }
+
+    // Returns the width of each sheet.
+    private async Task<List<long>> WriteSheetsAsync(string path, List<Sheet> sheets, CancellationToken ct)
+    {
+        List<long> widths = layout.Warnings.Count > 0 ? [WarningWidth] : [];
         await using var file = File.Create(path);
         await using var workbook = await Book.CreateNewAsync(file, new SpreadCheetahOptions { PreserveStringWhitespace = true }, ct);
         if (layout.Warnings.Count > 0) await WriteWarningsAsync(workbook, ct);
@@ -58,12 +64,23 @@ internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnly
             var shown = Enumerable.Range(0, _columns.Count)
                 .Where(i => sheet.Lengths[i] >= 0 || sheet.Lengths.Max() < 0 || sheets.TrueForAll(other => other.Lengths[i] < 0));
             await WriteSheetAsync(workbook, sheet, [.. shown], ct);
+            widths.Add(shown.Sum(i => WidthOf(_columns[i], sheet.Lengths[i])));
+        }
+
+        if (layout.Sources is { } sources && sources.Versions.Count + sources.Gaps.Count > 0)
+        {
+            var name = Enumerable.Range(1, MaxSheets + 1).Select(n => n == 1 ? SourceSheet.Name : $"{SourceSheet.Name} {n}")
+                .First(free => !sheets.Exists(sheet => NameScope.Same(sheet.Name, free)));
+            await new SourceSheet(workbook).WriteAsync(name, sources, ct);
+            widths.Add(SourceSheet.Width);
         }
 
         await workbook.FinishAsync(ct);
+        return widths;
     }
 
-    private static StyleId Bold(Book workbook) => workbook.AddStyle(new Style { Font = { Bold = true } });
+    private static StyleId Bold(Book workbook, HorizontalAlignment alignment = HorizontalAlignment.Left) =>
+        workbook.AddStyle(new Style { Font = { Bold = true }, Alignment = { Horizontal = alignment } });
 
     private static T? OptionOf<T>(IEnumerable<KeyValuePair<string, T>> options, SpreadsheetCells column) =>
         options.LastOrDefault(option => NameScope.Same(option.Key, column.Name)).Value;
@@ -119,7 +136,8 @@ internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnly
         var options = new WorksheetOptions { FrozenRows = 1 };
         foreach (var (place, i) in indexes.Index()) options.Column(place + 1).Width = WidthOf(_columns[i], sheet.Lengths[i]);
         await workbook.StartWorksheetAsync(sheet.Name, options, ct);
-        await workbook.AddHeaderRowAsync([.. shown.Select(column => SpreadsheetCells.Escape(column.Name))], Bold(workbook), ct);
+        var headers = shown.Select(column => new Cell(SpreadsheetCells.Escape(column.Name), Bold(workbook, column.Alignment)));
+        await workbook.AddRowAsync(headers.ToArray(), ct);
         var rows = $"(FROM {table} WHERE {SheetSql} = {SqlText.Literal(sheet.Name)})";
         // Files are written at once where they lie, so that nothing here waits for another thread.
         await session.RunAsync($"SELECT {string.Join(", ", shown.Select(column => column.Sql))} FROM {rows}", reader =>

@@ -36,6 +36,14 @@ internal sealed partial class SpreadsheetCells(ColumnSchema column)
         _ => IsTime ? "yyyy-mm-dd hh:mm:ss" : null,
     };
 
+    /// <summary>Where Excel puts its values in their cells.</summary>
+    public HorizontalAlignment Alignment => _type.Name switch
+    {
+        "BOOLEAN" => HorizontalAlignment.Center,
+        "DECIMAL" or "FLOAT" or "DOUBLE" => HorizontalAlignment.Right,
+        _ => _type.IsInteger || IsTime ? HorizontalAlignment.Right : HorizontalAlignment.Left,
+    };
+
     private bool IsTime => _type.Name is "DATE" or "TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS";
 
     private int Scale => int.Parse(_type.Text.Split(',')[^1].TrimEnd(')'), CultureInfo.InvariantCulture);

@@ -35,6 +35,13 @@ internal sealed class JobNode
     /// <summary>The statement that <see cref="Sql"/> is; null for a SELECT.</summary>
     public WriteStatement? Statement { get; }
 
+    /// <summary>Whether it only brings a view up to date.</summary>
+    public bool IsRefresh => Statement is ViewStatement { Action: ViewAction.Refresh or ViewAction.CreateOrRefresh }
+        or CatalogStatement { Action: CatalogAction.ReplaceView };
+
+    /// <summary>Its COPY TO; null for other jobs.</summary>
+    public CopyStatement? Export => Sql is null ? null : StatementParser.Classify(Sql) as CopyStatement;
+
     /// <summary>The jobs of a spec: itself, or the steps of a workflow or a backfill at any depth.</summary>
     public static IEnumerable<JobNode> AllIn(JsonObject spec)
     {

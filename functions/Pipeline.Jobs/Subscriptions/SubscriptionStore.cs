@@ -135,7 +135,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
 
     private IAsyncEnumerable<ObjectInfo> ReceiptsOf(Subscription one, CancellationToken cancellationToken)
     {
-        var folder = $"receipts/{Folder}{one.Name}/";
+        var folder = JobReceipts.Folder + one.ReceiptFolder;
         return store.ListAsync(JobFiles.Container, folder, cancellationToken).Where(blob => blob.Path.IndexOf('/', folder.Length) < 0);
     }
 
@@ -150,7 +150,13 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
                 use = WorkflowGraph.Of(spec, jobs).Use(use.By);
             // Changes to a table behind a connection are not seen.
             var reads = use.InputDatasets.Where(dataset => !ConnectedName.Is(dataset)).Distinct();
-            return subscription with { Kind = spec.Kind, Reads = [.. reads], Writes = [.. use.OutputDatasets] };
+            return subscription with
+            {
+                Kind = spec.Kind,
+                Reads = [.. reads],
+                Writes = [.. use.OutputDatasets],
+                LeavesBy = [.. use.LeavesBy],
+            };
         }
         catch (SpecException e)
         {
@@ -169,6 +175,12 @@ internal sealed record Subscription(string Name, string Path, string ETag, ReadO
     public IReadOnlyList<string> Reads { get; init; } = [];
 
     public IReadOnlyList<string> Writes { get; init; } = [];
+
+    /// <inheritdoc cref="DataUse.LeavesBy"/>
+    public IReadOnlyList<string> LeavesBy { get; init; } = [];
+
+    /// <summary>The folder of its receipts, below that of all receipts.</summary>
+    public string ReceiptFolder => $"{SubscriptionStore.Folder}{Name}/";
 
     /// <summary>Why the spec cannot be read.</summary>
     public IReadOnlyList<SpecFault> Faults { get; init; } = [];

@@ -37,11 +37,13 @@ internal sealed class LogicalPlan
     /// <summary>A read with the partitions, row groups and rows of its table that some scan needs.</summary>
     public TableRead Narrow(TableRead read)
     {
-        List<ScanNode> scans = [.. _shared.Select(cte => cte.Root).Prepend(_root)
-            .SelectMany(plan => plan.Descendants()).OfType<ScanNode>().Where(scan => scan.Table.Name == read.Table)];
+        var scans = ScansOf(read);
         var counts = scans.ConvertAll(scan => (scan.Demand as FirstRows)?.Count);
         return read with { Filter = FilterWriter.Of(_compiler, scans), MaxRows = counts.Contains(null) ? null : counts.Max() };
     }
+
+    /// <summary>A read with the period that its scans need.</summary>
+    public TableRead WithPeriod(TableRead read) => read with { Period = FilterWriter.PeriodOf(_compiler, ScansOf(read)) };
 
     /// <inheritdoc cref="LogQuery.Write(ExpressionCompiler, PlanNode, LogReader)"/>
     public string? OverLog(LogReader readLog) => _shared.Count == 0 ? LogQuery.Write(_compiler, _root, readLog) : null;
@@ -69,4 +71,7 @@ internal sealed class LogicalPlan
         foreach (var cte in _shared) cte.Root = rule.Run(cte.Root);
         return rule.Run(_root);
     }
+
+    private List<ScanNode> ScansOf(TableRead read) => [.. _shared.Select(cte => cte.Root).Prepend(_root)
+        .SelectMany(plan => plan.Descendants()).OfType<ScanNode>().Where(scan => scan.Table.Name == read.Table)];
 }

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Sql;
 
 /// <summary>Writes the conditions on one table as predicates over its partitions' values and over row groups' statistics.</summary>
-internal sealed class FilterWriter(ExpressionCompiler compiler, TableSchema table)
+internal sealed partial class FilterWriter(ExpressionCompiler compiler, TableSchema table)
 {
     /// <summary>Types whose statistics are ordered as DuckDB orders values.</summary>
     private static readonly HashSet<string> Ordered =

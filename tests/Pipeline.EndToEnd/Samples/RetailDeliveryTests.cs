@@ -37,7 +37,7 @@ public sealed class RetailDeliveryTests : IDisposable
         await ZipFile.CreateFromDirectoryAsync(Path.Combine(folder, "shop-09"), Path.Combine(folder, "shop-09.zip"));
         Directory.Delete(Path.Combine(folder, "shop-09"), recursive: true);
         await app.SettleAsync();
-        Assert.Equal(["Warnings", "2024-01", "2024-02"], SheetNames());
+        Assert.Equal(["Warnings", "2024-01", "2024-02", "Sources"], SheetNames());
 
         File.Copy(Path.Combine(folder, FileOf(7)), Path.Combine(folder, "copy (1).csv"));
         var archive = Directory.CreateDirectory(Path.Combine(folder, "archive")).FullName;
@@ -53,9 +53,9 @@ public sealed class RetailDeliveryTests : IDisposable
         await app.SendAsync(HttpMethod.Delete, "api/datasets/shop_sales/files/wrong.csv");
         await app.SettleAsync();
 
-        Assert.Equal(["2024-01", "2024-02"], SheetNames());
+        Assert.Equal(["2024-01", "2024-02", "Sources"], SheetNames());
         await RecalculateAsync();
-        foreach (var month in SheetNames()) AssertTotals(month);
+        foreach (var month in SheetNames().SkipLast(1)) AssertTotals(month);
 
         void Deliver(int shop, Func<string, string> change) =>
             File.WriteAllText(Path.Combine(folder, FileOf(shop)), change(File.ReadAllText(Path.Combine(Intended, FileOf(shop)))));

@@ -22,7 +22,14 @@ internal sealed record TableDiff(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<De
             throw new UntrackedRowsException("an erasure or pseudonymisation has removed its history");
         if (commits.Exists(commit => commit.Metadata?.HasSchemaOf(table.Metadata) == false))
             throw new UntrackedRowsException("its columns have changed");
+        return await OfAsync(log, table, from, commits, ct);
+    }
 
+    /// <summary>That of the commits which follow a version.</summary>
+    /// <exception cref="UntrackedRowsException">That version is no longer retained.</exception>
+    public static async Task<TableDiff> OfAsync(
+        DeltaLog log, DeltaSnapshot table, long from, IReadOnlyList<TableCommit> commits, CancellationToken ct)
+    {
         var removed = commits.SelectMany(commit => commit.Removed).Select(file => file.Path).ToHashSet();
         // Only the action that added a file has its statistics.
         var earlier = removed.Count == 0 ? [] : (await ReadVersionAsync(log, table, from, ct)).Files.Values;

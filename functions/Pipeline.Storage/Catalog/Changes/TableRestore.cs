@@ -49,6 +49,7 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
             Transactions = [.. latest.Transactions.Values.Where(txn => txn.AppId.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal))
                 .Select(txn => txn with { Version = ReadPosition.Stored(past, txn.AppId) })
                 .Where(txn => txn.Version != ReadPosition.Stored(latest, txn.AppId)),
+                .. ReadRecord.Reset(latest, past),
                 .. FileRecords.ReplaceAll(latest, FileRecords.Of(past).Values)],
         };
         var hasSameSources = TableLineage.Of(latest.Metadata).Sources.Where(source => source.EndedAt is null).SequenceEqual(sources);

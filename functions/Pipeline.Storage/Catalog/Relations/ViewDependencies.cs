@@ -33,9 +33,4 @@ internal static class ViewDependencies
 
         return dependents;
     }
-
-    /// <summary>Whether a materialized view's source has other rows than the view has read.</summary>
-    public static async Task<bool> HaveFollowedAsync(DatasetCatalog datasets, ViewSource source, long read, CancellationToken ct) =>
-        (await datasets.Relations.FindAsync(source.Dataset, ct)).Table is not { } table || table.Metadata.Id != source.TableId
-        || await datasets.Log.LastChangeAsync(table, read, ct) > read;
 }

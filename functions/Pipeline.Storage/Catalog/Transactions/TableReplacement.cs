@@ -39,6 +39,7 @@ internal static class TableReplacement
         [
             .. actions.Where(action => action is { Protocol: null, MetaData: null }),
             .. FileRecords.ReplaceAll(old, records).Select(record => new DeltaAction { Txn = record }),
+            .. ReadRecord.Reset(old).ExceptBy(created.Transactions.Keys, txn => txn.AppId).Select(txn => new DeltaAction { Txn = txn }),
             .. ReadPosition.AfterReplace(old, isEmpty: true).ExceptBy(created.Transactions.Keys, position => position.AppId)
                 .Select(position => new DeltaAction { Txn = position }),
             new() { Protocol = TableConstraints.Of(created).Require(old.Protocol) },

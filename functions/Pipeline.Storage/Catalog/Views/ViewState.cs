@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
@@ -28,6 +29,16 @@ internal sealed record ViewState(string Query, IReadOnlyList<ViewSource> Sources
     /// <summary>The dataset behind each table that the checks reference, except for the view itself, which may be renamed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Referenced { get; init; }
+
+    /// <summary>By dataset, the period that the query reads; null if it reads all time of each.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, PeriodFilter>? Periods { get; init; }
+
+    /// <summary>The versions of the sources that have a log.</summary>
+    public IEnumerable<SourceRead> Reads() => Sources.Where(source => source.Version is not null).Select(ReadOf);
+
+    public SourceRead ReadOf(ViewSource source) =>
+        new(source.Dataset, source.TableId!, source.Version!.Value, Periods?.GetValueOrDefault(source.Dataset));
 
     /// <summary>The tables that a refresh reads, each once, with their datasets.</summary>
     public IEnumerable<KeyValuePair<string, string>> Inputs() => Sources.Select(source => KeyValuePair.Create(source.Table, source.Dataset))

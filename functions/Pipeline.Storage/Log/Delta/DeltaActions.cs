@@ -139,6 +139,9 @@ internal sealed record DeltaTransaction
     /// <summary>Begins the id of an action that holds the record of a delivered file.</summary>
     public const string DeliveryPrefix = "pipeline.delivery:";
 
+    /// <summary>How the id starts that records the versions which a job has read.</summary>
+    public const string ReadPrefix = "pipeline.read:";
+
     public required string AppId { get; init; }
 
     public long Version { get; init; }
@@ -146,7 +149,8 @@ internal sealed record DeltaTransaction
     public long? LastUpdated { get; init; }
 
     /// <summary>Whether this action takes one of Pipeline's records out of the table.</summary>
-    public bool EndsRecord() => Version < 0 && AppId.StartsWith(DeliveryPrefix, StringComparison.Ordinal);
+    public bool EndsRecord() => Version < 0
+        && (AppId.StartsWith(DeliveryPrefix, StringComparison.Ordinal) || AppId.StartsWith(ReadPrefix, StringComparison.Ordinal));
 }
 
 /// <summary>A data file joins the table.</summary>

@@ -88,6 +88,9 @@ internal sealed class DeliveryFolder(TestCluster cluster, string table)
 
     public Task<DatasetView> DescribeAsync(string? other = null) => SendAsync<DatasetView>(HttpMethod.Get, $"datasets/{other ?? table}");
 
+    public async Task<string?> LineageStateAsync(string name) => (await SendAsync<JsonElement>(HttpMethod.Get, "lineage"))
+        .GetProperty("nodes").EnumerateArray().Single(node => node.GetProperty("name").ValueEquals(name)).GetProperty("state").GetString();
+
     public Task<JobResult> QueryAsync(string sql, string? key = null) => SendAsync<JobResult>(HttpMethod.Post, "query", sql, key);
 
     public async Task<T> SendAsync<T>(HttpMethod method, string route, string? body = null, string? key = null)

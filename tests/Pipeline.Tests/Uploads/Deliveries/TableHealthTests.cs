@@ -39,6 +39,7 @@ public sealed class TableHealthTests(SharedCluster shared) : IClassFixture<Share
         await _session.RunAsync("copy monthly to 'lake:monthly.xlsx'");
         using var workbook = new XLWorkbook(Path.Combine(_cluster.Lake, "monthly.xlsx"));
         Assert.Equal(warning, workbook.Worksheet(1).Cell("A2").GetText());
+        Assert.Equal(["table", "monthly"], workbook.Worksheet("Sources").Column(1).CellsUsed().Select(cell => cell.GetText()));
     }
 
     [Fact]
