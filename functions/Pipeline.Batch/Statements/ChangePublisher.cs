@@ -177,7 +177,8 @@ internal sealed class ChangePublisher(
             Removed = changes.Removed,
             Sources = writesRows ? plan.Sources : null,
             Columns = writesRows ? plan.Statement.Evolved : null,
-            Transactions = [.. positions, .. ReadRecord.AfterMixing(table, writesRows ? plan.Sources : null)],
+            Transactions =
+                [.. positions, .. ReadRecord.AfterMixing(table, writesRows ? plan.Sources : null, changes.Added.Concat(changes.Removed))],
         };
     }
 

@@ -57,7 +57,7 @@ internal static class OutputReads
             && !partitions.Intersect(ReadRecord.KeysOf(table?.Files.Values ?? [])).Any();
         if (plan.Reads is { } reads && (replacesPartitions || addsPeriod) && !change.IsWhole)
             return partitions.Count == 0 ? [] : new ReadRecord(partitions, reads, ReplacesAll: false).StoreIn(table);
-        if (!change.IsWhole) return ReadRecord.AfterMixing(table, change.Sources);
+        if (!change.IsWhole) return ReadRecord.AfterMixing(table, change.Sources, change.Added);
         var isRecorded = plan.Reads is { Count: > 0 } && (plan.Output.Mode != BatchOutputSpec.Append || addsPeriod);
         if (!isRecorded) return ReadRecord.Reset(table);
         return new ReadRecord(partitions, plan.Reads!, ReplacesAll: !replacesPartitions).StoreIn(table);

@@ -91,15 +91,15 @@ public sealed class BatchTaskRunner
         },
         cancellationToken);
 
-    private Task<TaskReport> RunOutputTaskAsync(
-        BatchPlan plan, BatchTaskRef task, BatchPublisher publisher, CancellationToken ct) => plan.StageOf(task) switch
-    {
-        WriteStage => _partitioned.WriteAsync(plan, task, ct),
-        RewriteStage => publisher.Changes.RunTaskAsync(plan, task, ct),
-        SortRunsStage or CompactStage => publisher.Optimizer.RunTaskAsync(plan, task, ct),
-        ConvertStage => ConverterOf(publisher).RunTaskAsync(plan, task, ct),
-        var stage => throw new NotSupportedException($"There are no tasks for a {stage.GetType().Name}."),
-    };
+    private Task<TaskReport> RunOutputTaskAsync(BatchPlan plan, BatchTaskRef task, BatchPublisher publisher, CancellationToken ct) =>
+        plan.StageOf(task) switch
+        {
+            WriteStage => _partitioned.WriteAsync(plan, task, ct),
+            RewriteStage => publisher.Changes.RunTaskAsync(plan, task, ct),
+            SortRunsStage or CompactStage => publisher.Optimizer.RunTaskAsync(plan, task, ct),
+            ConvertStage => ConverterOf(publisher).RunTaskAsync(plan, task, ct),
+            var stage => throw new NotSupportedException($"There are no tasks for a {stage.GetType().Name}."),
+        };
 
     /// <summary>Makes one state of several.</summary>
     public Task<TaskReport> RunMergeTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>

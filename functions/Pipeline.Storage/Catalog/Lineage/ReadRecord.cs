@@ -33,11 +33,19 @@ internal sealed record ReadRecord(IReadOnlyList<string> Partitions, IReadOnlyLis
         return current.ExceptBy(wanted.Select(txn => txn.AppId), txn => txn.AppId).Select(Removal).Concat(wanted.Except(current));
     }
 
-    /// <summary>The actions for an append or a MERGE. If it reads a recorded source, the records no longer describe the rows.</summary>
-    public static IEnumerable<DeltaTransaction> AfterMixing(DeltaSnapshot? table, IReadOnlyList<DataSource>? sources)
+    /// <summary>
+    /// The actions for an append or a MERGE. If it reads a recorded source, the records no longer describe the rows. In a report by period,
+    /// that holds only for the partitions of the changed files.
+    /// </summary>
+    public static IEnumerable<DeltaTransaction> AfterMixing(
+        DeltaSnapshot? table, IReadOnlyList<DataSource>? sources, IEnumerable<DeltaAdd> changed)
     {
-        var recorded = Of(table).SelectMany(record => record.Reads).Select(read => DataUse.Dataset(read.Dataset));
-        return recorded.Intersect(sources?.Select(source => source.Name) ?? []).Any() ? Reset(table) : [];
+        var names = (sources ?? []).Select(source => source.Name).ToHashSet();
+        var mixed = Of(table).SelectMany(record => record.Reads).Where(read => names.Contains(DataUse.Dataset(read.Dataset))).ToList();
+        if (mixed.Count == 0) return [];
+        var isByPeriod = table!.Metadata.PartitionColumns.Count > 0 && mixed.Exists(read => read.Period is not null);
+        if (!isByPeriod) return Reset(table);
+        return KeysOf(changed) is [_, ..] partitions ? new ReadRecord(partitions, Reads: [], ReplacesAll: false).StoreIn(table) : [];
     }
 
     /// <summary>The actions that store it, and that remove the records which then count for no partition.</summary>

@@ -40,6 +40,22 @@ public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<Shar
         Assert.Contains("2 partitions", await WarningAsync("sales_report"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Month_StaysStale_WhenAStatementAddsToAnotherMonth()
+    {
+        var folder = new DeliveryFolder(_cluster, "fees");
+        await folder.DeliverAsync("11-03.csv", $"{Header}2026-11-03,100\n");
+        await folder.DeliverAsync("12-03.csv", $"{Header}2026-12-03,7\n");
+        await ReportAsync("fees", "2026-11-01");
+        await ReportAsync("fees", "2026-12-01");
+        await folder.DeliverAsync("11-04.csv", $"{Header}2026-11-04,50\n");
+
+        await _session.RunAsync(
+            "insert into fees_report by name select last_day(day) as month_end, -amount as total from fees where amount = 7");
+
+        Assert.Contains("1 partition (month_end=2026-11-30)", await WarningAsync("fees_report"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("a", "", "day between '2026-11-01' and '2026-11-30'", true)]
     [InlineData("b", "", "strftime(sold, '%Y-%m') = '2026-11' and who = 'zoe'", true)]
