@@ -84,7 +84,7 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
     // Rows that an earlier version of the file has added stay.
     private async Task<bool> RemoveUnloadedAsync(string dataset, string target, CancellationToken ct)
     {
-        if (!(await UnloadedList.ReadAsync(store, dataset, ct)).Entries.TryGetValue(target, out var entry)) return false;
+        if (!(await UnloadedList.ReadAsync(store, dataset, ct)).Entries.TryGetValue(target, out var entry) || entry.IsWaiting) return false;
         if (await store.FindAsync(DatasetFolders.Container, target, ct) is { } file)
         {
             // Its writer may have replaced or committed it since it was listed.

@@ -14,6 +14,8 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
 
     private readonly ConcurrentDictionary<string, DateTimeOffset?> _lastRestored = new(StringComparer.Ordinal);
 
+    internal IObjectStore Store => store;
+
     /// <summary>Writes the manifest, under a name derived from the data: telling the same twice changes nothing.</summary>
     public async Task WriteAsync(string dataset, CancellationToken cancellationToken)
     {
@@ -44,10 +46,9 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
     }
 
     /// <summary>Whether a file was restored from a backup, before which its upload had ended.</summary>
-    internal async Task<bool> WasAnnouncedAsync(string dataset, string path, CancellationToken cancellationToken)
+    internal async Task<bool> WasAnnouncedAsync(string dataset, ObjectInfo file, CancellationToken cancellationToken)
     {
-        if (await store.FindAsync(DatasetFolders.Container, path, cancellationToken) is not { IsRestored: true } file)
-            return false;
+        if (!file.IsRestored) return false;
         if (!_lastRestored.TryGetValue(dataset, out var last))
         {
             _lastRestored[dataset] = last = await store.ListAsync(JobFiles.Container, $"{Folder}{dataset}/", cancellationToken)

@@ -13,8 +13,8 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
     public Task<IEnumerable<object?[]>> FilesAsync(CancellationToken ct) => SelectAsync(async (summary, table) =>
     {
         var unloaded = summary.HasUnloadedFiles ? (await UnloadedList.ReadAsync(datasets.Store, summary.Name, ct)).Entries.Values : [];
-        var rows = unloaded.Select(entry => entry.ToView())
-            .Select(file => (object?[])[file.Path, null, null, file.Since, "not loaded", $"{file.Reason} {file.Remedy}"]);
+        var rows = unloaded.Select(entry => (File: entry.ToView(), State: entry.IsWaiting ? "waiting" : "not loaded"))
+            .Select(one => (object?[])[one.File.Path, null, null, one.File.Since, one.State, $"{one.File.Reason} {one.File.Remedy}"]);
         if (table is null || !TableRules.IsMaintained(table)) return rows;
         var defects = FileRecords.DefectsOf(table).ToLookup(one => one.File.Name, one => one.Defect.Explain(table.Dataset, one.File));
         var loaded = FileRecords.Of(table).Values.Concat(await FileRecords.InFilesAsync(datasets.Store, table, table.Files.Values, ct));
@@ -27,7 +27,7 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
 
     private static object?[] RowOf(FileRecord file, List<string> defects)
     {
-        var notes = string.Join(' ', defects.Append(file.Notes).OfType<string>());
+        var notes = string.Join(' ', defects.Append(file.DescribeGuesses())).Trim();
         if (file.IsSkipped()) return [file.ShownName(), null, null, file.At, "not loaded", notes];
         return [file.ShownName(), file.Hash, file.Rows, file.At, defects.Count > 0 ? "flagged" : "loaded", notes.Length > 0 ? notes : null];
     }

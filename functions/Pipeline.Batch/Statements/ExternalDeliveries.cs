@@ -17,7 +17,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
 
     // As they will be after the commit.
     private readonly Dictionary<string, FileRecord> _records = new(FileRecords.Of(table));
-    private readonly ConcurrentDictionary<ObjectInfo, string?> _hashes = new();
+    private readonly ConcurrentDictionary<ObjectInfo, FileFindings> _hashes = new();
     private readonly LoadOptions _options = LoadOptions.Of(table);
 
     /// <summary>Whether each new file is read before the load, because an option may reject it.</summary>
@@ -40,12 +40,12 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
 
     /// <summary>Whether a file has the content that was loaded under its name.</summary>
     public async Task<bool> IsUnchangedAsync(ObjectInfo file, CancellationToken ct) =>
-        MayBeUnchanged(file) && RecordOf(file)!.Hash == await HashAsync(file, ct);
+        MayBeUnchanged(file) && RecordOf(file)!.Hash == (await HashAsync(file, ct)).Hash;
 
     /// <summary>Records a new version of a loaded file that is not loaded itself.</summary>
     public async Task RecordVersionAsync(ObjectInfo file, bool isUndecided, CancellationToken ct)
     {
-        var (record, hash) = (RecordOf(file) ?? NewRecord(file, rows: 0), await HashAsync(file, ct));
+        var (record, hash) = (RecordOf(file) ?? NewRecord(file, rows: 0), (await HashAsync(file, ct)).Hash);
         if (isUndecided != IsUndecided(file)) record = record.With(FileDefectKind.Changed, isUndecided);
         Store(record with { ChangedHash = hash == record.Hash ? null : hash, Bytes = file.Length });
     }
@@ -69,7 +69,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
         await Parallel.ForEachAsync(candidates, parallel, async (file, token) => await HashAsync(file, token));
         var matcher = new ContentMatcher(table, async old => replaced.Contains(old.Name) || await IsGoneAsync(old, ct));
-        var moves = await matcher.FindMovesAsync(candidates.Select(one => new Delivery(one, _hashes[one], []) { Name = NameOf(one) }), ct);
+        var moves = await matcher.FindMovesAsync(candidates.Select(one => new Delivery(one, _hashes[one]) { Name = NameOf(one) }), ct);
         foreach (var ((former, delivery), record) in moves.Zip(matcher.RecordsOf(moves)))
         {
             _records.Remove(former);
@@ -105,7 +105,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
             try
             {
                 var (delivery, footer) = await ReadAsync(file, lenient, ct);
-                return record with { Rows = footer.Rows, Hash = delivery.Hash };
+                return record with { Rows = footer.Rows, Hash = delivery.Hash, TextHash = delivery.Findings.TextHash };
             }
             catch (StorageException e) when (FileValidator.IsOfFile(e))
             {
@@ -211,22 +211,22 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         return _options.Ignores(path) || await datasets.Store.FindAsync(DatasetFolders.Container, path, ct) is null;
     }
 
-    // Null for a damaged file, which its load reports.
-    private async Task<string?> HashAsync(ObjectInfo file, CancellationToken ct)
+    // A damaged file has no hash, and its load reports the damage.
+    private async Task<FileFindings> HashAsync(ObjectInfo file, CancellationToken ct)
     {
         if (_hashes.TryGetValue(file, out var known)) return known;
-        if (IsNetCdf(file)) return _hashes[file] = await ContentHash.OfNetCdfAsync(datasets.Store, file, ct);
+        if (IsNetCdf(file)) return _hashes[file] = new(await ContentHash.OfNetCdfAsync(datasets.Store, file, ct));
         try
         {
             if (DatasetFolders.IsDataFile(file.Path))
-                return _hashes[file] = await ContentHash.OfParquetAsync(datasets.Store, datasets.Footers, file, ct);
+                return _hashes[file] = new(await ContentHash.OfParquetAsync(datasets.Store, datasets.Footers, file, ct));
             using var folder = TaskFolder.Create();
             await RowFiles.DownloadAsync(datasets.Store, file.Path, file.ETag, file.Length, folder.File("rows"), ct);
             return _hashes[file] = await ContentHash.OfFileAsync(folder.File("rows"), file.Path, ct);
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or DamagedFileException or CorruptParquetException)
         {
-            return _hashes[file] = null;
+            return _hashes[file] = FileFindings.None;
         }
     }
 
@@ -237,7 +237,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         var planned = rows.Files[0];
         var (delivery, footer) = RowFileVersion.Is(planned.Object.ETag) && !IsNetCdf(file)
             ? await ConvertAsync(file, RowFileVersion.Parse(planned.Object.ETag), ct)
-            : (new Delivery(file, await HashAsync(file, ct), []), planned.Footer!);
+            : (new Delivery(file, await HashAsync(file, ct)), planned.Footer!);
         var ofFolders = rows.Columns.IntersectBy(rows.PartitionColumns, column => column.Name);
         return (delivery with { Name = NameOf(file) }, footer with { Columns = [.. footer.Columns, .. ofFolders] });
     }
@@ -249,6 +249,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         await RowFiles.DownloadAsync(datasets.Store, file.Path, file.ETag, file.Length, local, ct);
         var columns = version.ToColumns(FileFormat.Of(file.Path)!, [.. version.Types.Keys]);
         var converted = await RowFiles.ConvertAsync(local, file.Path, version.ToOptions(), columns, folder, ct);
-        return (new Delivery(file, await ContentHash.OfFileAsync(local, file.Path, ct), converted.Warnings), converted.Footer);
+        var content = await ContentHash.OfFileAsync(local, file.Path, ct);
+        return (new Delivery(file, content.With(converted.Report)), converted.Footer);
     }
 }

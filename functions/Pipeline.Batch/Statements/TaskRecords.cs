@@ -21,7 +21,7 @@ internal static class TaskRecords
             var own = file.Local.Converted?.Footer.Columns ?? file.Local.Columns;
             var missing = needed.Except(own.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
             var record = await IdentifyAsync(store, footers, file.Slice, file.Local, ct);
-            return LoadRules.DescribeByDefault(record, file.Local.Converted?.Warnings ?? [], missing);
+            return LoadRules.DescribeByDefault(record, file.Local.Findings ?? new FileFindings(record.Hash), missing);
         }, ct);
         var name = ContentHash.Of(string.Join('\n', records.Select(record => $"{record.Name} {record.Hash}")));
         using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(records, StoredJson.Options));
@@ -59,7 +59,7 @@ internal static class TaskRecords
     {
         var record = new FileRecord(ExternalDeliveries.NameOf(slice.Path), local.RowGroups.Sum(group => group.Rows), default);
         if (local.Converted is { } converted)
-            return record with { Rows = converted.Footer.Rows, Hash = local.Hash, Bytes = local.BytesFetched };
+            return record with { Rows = converted.Footer.Rows, Bytes = local.BytesFetched };
         if (RowFileVersion.Is(slice.ETag)) return await IdentifyNetCdfAsync(store, slice, record, ct);
         return await store.FindAsync(slice.Container, slice.Path, ct) is { } file && file.Is(slice.ETag)
             ? record with { Hash = await ContentHash.OfParquetAsync(store, footers, file, ct), Bytes = file.Length }

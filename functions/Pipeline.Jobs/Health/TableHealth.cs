@@ -140,7 +140,8 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
     {
         if (!await UnloadedList.ExistsAsync(_datasets.Store, _datasets.Relations, name, ct)) return [];
         return await OrUnreadableAsync(name, async () =>
-            await UnloadedList.SummarizeAsync(_ofApp.Store, name, ct) is { } text ? [new(name, HealthCause.UnloadedFiles, text)] : []);
+            await UnloadedList.SummarizeAsync(_ofApp.Store, name, ct) is var (text, isWaiting)
+                ? [new(name, isWaiting ? HealthCause.WaitingFiles : HealthCause.UnloadedFiles, text)] : []);
     }
 
     // A lineage lists the sources of its sources too.

@@ -79,8 +79,8 @@ public sealed class DatasetWriter(
             if (DatasetPseudonyms.HiddenIn(await FooterReader.ReadAsync(parquet ?? received.Name, target, ct), hidden) is { Count: > 0 } before)
                 options.OnHint?.Invoke($"'{path}' already has pseudonyms in {string.Join(", ", before)}. They are left unchanged.");
             parquet = await _pseudonyms.ReplaceAsync(parquet ?? received.Name, target, hidden, folder, ct);
-            var hash = findings.Hash ?? await ContentHash.OfFileAsync(received.Name, DatasetFolders.DataName(target), ct);
-            findings = findings with { Hash = await _pseudonyms.KeyAsync(hash, ct) };
+            var hash = findings.Hash ?? (await ContentHash.OfFileAsync(received.Name, DatasetFolders.DataName(target), ct)).Hash!;
+            findings = findings.WithKeyedHash(await _pseudonyms.KeyAsync(hash, ct));
         }
 
         if (parquet is not null) await findings.WriteAsync(parquet, ct);
@@ -162,7 +162,7 @@ public sealed class DatasetWriter(
     }
 
     // The Parquet file with the rows of a file; null if that is one already, and needs no cast.
-    private async Task<(string? Parquet, UploadFindings Findings)> ConvertAsync(
+    private async Task<(string? Parquet, FileFindings Findings)> ConvertAsync(
         RelationCatalog relations, string dataset, string target, FileStream received, UploadOptions options,
         IReadOnlyList<string> hidden, TaskFolder folder, CancellationToken ct)
     {
@@ -182,14 +182,15 @@ public sealed class DatasetWriter(
             if (DatasetFolders.DataName(target) != target && NetCdfFile.ConversionAdvice(target) is { } advice)
                 throw new InvalidObjectNameException($"Cannot read '{target}': {advice}");
             await ReceivedFile.CheckIsParquetAsync(dataset, target[(dataset.Length + 1)..], received, ct);
-            if (options.Text.Types.Count == 0) return (null, UploadFindings.None);
+            if (options.Text.Types.Count == 0) return (null, FileFindings.None);
             name = DatasetFolders.DataName(target);
         }
 
-        var (parquet, facts) = await TableFile.ConvertAsync(received.Name, name, options.Text, folder, ct, known);
+        var report = new ReadReport();
+        var (parquet, facts) = await TableFile.ConvertAsync(received.Name, name, options.Text, folder, ct, known, report);
         if (facts.Hint is { } hint) options.OnHint?.Invoke(hint);
-        var hash = await ContentHash.OfFileAsync(received.Name, name, ct);
-        return (parquet == received.Name ? null : parquet, new UploadFindings(hash, facts.Warnings));
+        var content = await ContentHash.OfFileAsync(received.Name, name, ct);
+        return (parquet == received.Name ? null : parquet, content.With(report));
     }
 
     // The rows of the file of a plain folder that is about to be overwritten.

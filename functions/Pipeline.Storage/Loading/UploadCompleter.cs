@@ -115,6 +115,8 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             throw;
         }
 
+        await UnlistAsync(dataset, [.. waiting.Where(file => !DatasetUploads.IsRenamed(file.Path))], ct);
+
         // The commit that added a converted copy discarded its original, which no reader has ever seen.
         var table = commit.Table;
         if (!files.Exists(file => DatasetUploads.UploadOf(file.Path) is not null)) return commit;
@@ -129,6 +131,21 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
         }
 
         return commit;
+    }
+
+    // A client's completion also commits the copied files that wait.
+    private async Task UnlistAsync(string dataset, HashSet<ObjectInfo> copies, CancellationToken ct)
+    {
+        if (copies.Count == 0) return;
+        var versions = copies.Select(file => (file.Path, file.ETag)).ToHashSet();
+        try
+        {
+            await UnloadedList.UpdateAsync(store, dataset, all => all.Where(one => !versions.Contains((one.Path, one.ETag))), ct);
+        }
+        catch (Exception e) when (AfterCommit.IsOutage(e))
+        {
+            // The next sweep corrects the list.
+        }
     }
 
     // A client has the original of what it sent, and real values must not stay. Any other file may be the only copy, so it is listed.

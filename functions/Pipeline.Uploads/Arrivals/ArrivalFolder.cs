@@ -69,4 +69,16 @@ internal sealed class ArrivalFolder
     }
 
     public void Keep(UnloadedEntry entry) => _unloaded[entry.Path] = entry;
+
+    /// <summary>The entries of the new <see cref="UnloadedList"/>: the files that stay out, and those that a table waits for.</summary>
+    public List<UnloadedEntry> ToEntries()
+    {
+        // An upload's client knows that its files are not loaded yet.
+        var copies = Ready.Where(file => !DatasetUploads.IsRenamed(file.Path)).Concat(Importing.Where(one => one.Note.IsCopy).Select(one => one.File));
+        return [.. _unloaded.Values.UnionBy(Table is null ? [] : copies.Select(AsWaiting), entry => entry.Path)];
+    }
+
+    private UnloadedEntry AsWaiting(ObjectInfo file) =>
+        Stored.Entries.GetValueOrDefault(file.Path) is { IsWaiting: true } known && known.ETag == file.ETag
+            ? known : new UnloadedEntry(file.Path, file.ETag, UnloadedCause.Waiting, Now);
 }

@@ -26,7 +26,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
             FindMissing(folder);
             KeepDeleted(folder);
             await NotifyAsync(folder, ct);
-            if (await folder.Stored.TryReplaceAsync(Store, [.. folder.Unloaded.Values], ct)) return folder;
+            if (await folder.Stored.TryReplaceAsync(Store, folder.ToEntries(), ct)) return folder;
         }
 
         return null;

@@ -84,7 +84,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         if (unknown.Count > 0) await UploadCompleter.CommitLatestAsync(committer, folder.Dataset, unknown, replace: false, ct);
 
         async Task<Delivery> DescribeAsync(ObjectInfo file) =>
-            new(file, await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, file, ct), []);
+            new(file, new FileFindings(await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, file, ct)));
     }
 
     private async Task<ObjectInfo[]> PseudonymiseAsync(

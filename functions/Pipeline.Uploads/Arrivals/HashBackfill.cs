@@ -54,7 +54,7 @@ internal sealed class HashBackfill(DatasetCatalog catalog, TableCommitter tables
         await RowFiles.DownloadAsync(catalog.Store, file.Path, file.ETag, file.Length, folder.File("rows"), ct);
         try
         {
-            return await ContentHash.OfFileAsync(folder.File("rows"), file.Path, ct);
+            return (await ContentHash.OfFileAsync(folder.File("rows"), file.Path, ct)).Hash!;
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or DamagedFileException)
         {

@@ -36,12 +36,13 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         // A blob beside the datasets' folders belongs to none.
         if (slash <= 0 || !ObjectName.IsSegment(path[..slash]) || !ArrivalFolder.IsDelivery(path))
             return;
-        if (await manifests.WasAnnouncedAsync(path[..slash], path, cancellationToken))
-            return;
+        var file = await manifests.Store.FindAsync(DatasetFolders.Container, path, cancellationToken);
+        if (file is not null && await manifests.WasAnnouncedAsync(path[..slash], file, cancellationToken)) return;
         // The note shows that the file is new, even if its time is old. Spark's files get theirs once they are committed.
         var needsNote = ArrivalFolder.IsCandidate(path) && TableFile.Is(path) && !CommitManifests.IsOfSpark(path) && receipts.CanNote(path);
-        if (!needsNote || await receipts.NoteAsync(path, cancellationToken))
-            await SignalAsync(client, path[..slash], EndsUpload(path), cancellationToken);
+        if (needsNote && !await receipts.NoteAsync(path, cancellationToken)) return;
+        if (file is { IsRestored: false }) await NotifiedFiles.TryListAsync(writer.Catalog, file, cancellationToken);
+        await SignalAsync(client, path[..slash], EndsUpload(path), cancellationToken);
     }
 
     /// <summary>Whether an object says that all files of a delivery are there.</summary>

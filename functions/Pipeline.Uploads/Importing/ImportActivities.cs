@@ -161,10 +161,11 @@ public sealed class ImportActivities(
         await CopyAsync(file, from, Math.Min(to + Slack, file.Length), local, ct);
         if (isWhole)
         {
-            var (parquet, facts) = await TableFile.ConvertAsync(local, file.Path, file.Options, folder, ct, known);
+            var report = new ReadReport();
+            var (parquet, facts) = await TableFile.ConvertAsync(local, file.Path, file.Options, folder, ct, known, report);
             parquet = await HideAsync(parquet);
             var written = await WriteAsync(parquet, part.Target(file.Path), ct);
-            await SaveFindingsAsync(await ContentHash.OfFileAsync(local, file.Path, ct), facts.Warnings);
+            await SaveFindingsAsync((await ContentHash.OfFileAsync(local, file.Path, ct)).With(report));
             return new ImportReport(written, file.Length, 0, file.Length)
             {
                 HasHint = facts.Hint is not null,
@@ -172,7 +173,7 @@ public sealed class ImportActivities(
             };
         }
 
-        await SaveFindingsAsync(await HashPartAsync(file, part.Part, local, ct), []);
+        await SaveFindingsAsync(new FileFindings(await HashPartAsync(file, part.Part, local, ct)));
         var target = folder.File("part.parquet");
         // The next part's range starts one byte before this one's ends.
         var converted = file.Layout is null
@@ -183,10 +184,10 @@ public sealed class ImportActivities(
         var warnings = part.Part == 0 ? file.Warnings : null;
         return new ImportReport(rows, to - from, from + start, from + end) { HasHint = warnings is not null, Warnings = warnings };
 
-        async Task SaveFindingsAsync(string hash, IReadOnlyList<string> found)
+        async Task SaveFindingsAsync(FileFindings found)
         {
-            if (hidden.Count > 0) hash = await pseudonyms.KeyAsync(hash, ct);
-            await WorkflowFiles.WriteAsync(store, part.FindingsPath(), new PartFindings(hash, found), ct);
+            if (hidden.Count > 0) found = found.WithKeyedHash(await pseudonyms.KeyAsync(found.Hash!, ct));
+            await WorkflowFiles.WriteAsync(store, part.FindingsPath(), found, ct);
         }
 
         async Task<string> HideAsync(string parquet) => hidden.Count == 0 ? parquet : await pseudonyms.ReplaceAsync(parquet, file.Path, hidden, folder, ct);

@@ -69,12 +69,13 @@ internal sealed class ImportCommitter(
     private async Task<Delivery> DescribeAsync(ImportFile file, CancellationToken ct)
     {
         if (_deliveries.TryGetValue(file.Path, out var described)) return described;
-        var parts = new List<PartFindings>();
+        var parts = new List<FileFindings>();
         foreach (var part in PartsOf(file))
-            parts.Add(await WorkflowFiles.FindAsync<PartFindings>(Store, part.FindingsPath(), ct) ?? new PartFindings(null, []));
+            parts.Add(await WorkflowFiles.FindAsync<FileFindings>(Store, part.FindingsPath(), ct) ?? FileFindings.None);
         var hash = parts.Exists(part => part.Hash is null) ? null : await CombineAsync(parts.ConvertAll(part => part.Hash!), ct);
         var blob = new ObjectInfo(DatasetFolders.Container, file.Path, file.Length, file.ETag, default);
-        return _deliveries[file.Path] = new Delivery(blob, hash, [.. parts.SelectMany(part => part.Warnings)]);
+        // A file that is read in several parts has only plain values, so the parts differ only in their hashes.
+        return _deliveries[file.Path] = new Delivery(blob, parts[0] with { Hash = hash });
     }
 
     private async Task<string> CombineAsync(List<string> hashes, CancellationToken ct) => hashes.Exists(ContentHash.IsKeyed)
@@ -131,7 +132,8 @@ internal sealed class ImportCommitter(
         if (_sources.Count < plan.Files.Count)
             await ImportRemains.RemovePartsAsync(Store, await tables.FindLogAsync(plan.Dataset, ct), plan.Dataset, [run.Run], ct);
         // The subscribers' jobs warn of the files that are listed by then.
-        if (plan.IsOfCopies) await new ArrivalInspector(catalog, receipts).InspectAsync(plan.Dataset, ct);
+        if (plan.IsOfCopies || await Store.FindAsync(DatasetFolders.Container, UnloadedList.PathOf(plan.Dataset), ct) is not null)
+            await new ArrivalInspector(catalog, receipts).InspectAsync(plan.Dataset, ct);
         await manifests.WriteAsync(plan.Dataset, ct);
     }
 }

@@ -49,14 +49,9 @@ public sealed record ImportPart(string JobId, string Run, int File, int Part)
     /// <summary>The file of the dataset that the part becomes. It counts once the dataset's log has it.</summary>
     internal string Target(string source) => DatasetUploads.ImportName(source, Run, Part + 1);
 
-    /// <summary>The file of the job that has the part's <see cref="PartFindings"/>.</summary>
+    /// <summary>The file of the job that has the part's <see cref="FileFindings"/>.</summary>
     internal string FindingsPath() => FormattableString.Invariant($"{JobFiles.Work(JobId, Run)}findings-{File}-{Part + 1}.json");
 }
-
-/// <summary>What reading a part of a file has shown.</summary>
-/// <param name="Hash">Its <see cref="ContentHash"/>; null for a pseudonymised table.</param>
-/// <param name="Warnings">What was guessed, skipped or changed.</param>
-internal sealed record PartFindings(string? Hash, IReadOnlyList<string> Warnings);
 
 /// <summary>What became of a part.</summary>
 /// <param name="Rows">Its rows.</param>

@@ -61,7 +61,7 @@ internal static class RowFiles
             RowGroups = [new ParquetRowGroup(0, footer.Rows, [])],
             RowsFetched = footer.Rows,
             Converted = converted,
-            Hash = version.OfTarget is null ? null : await ContentHash.OfFileAsync(local, slice.Path, ct),
+            Findings = version.OfTarget is null ? null : (await ContentHash.OfFileAsync(local, slice.Path, ct)).With(converted.Report),
         };
     }
 
@@ -72,10 +72,12 @@ internal static class RowFiles
     {
         try
         {
-            var (parquet, facts) = await TableFile.ConvertAsync(local, path, options, folder, ct, known);
+            var report = new ReadReport();
+            var (parquet, _) = await TableFile.ConvertAsync(local, path, options, folder, ct, known, report);
             var footer = await FooterReader.ReadAsync(parquet, path, ct);
             List<DatasetColumn> columns = [.. footer.Columns.Select(column => column with { Type = footer.OriginalType(column) })];
-            return new ConvertedFile(parquet, footer with { Columns = columns }, [.. facts.Warnings.Select(RowFileOptions.Respell)]);
+            var warnings = report.Warnings.Select(RowFileOptions.Respell).ToList();
+            return new ConvertedFile(parquet, footer with { Columns = columns }, warnings, report);
         }
         catch (DamagedFileException e) when (e.InnerException is FormatException cause)
         {

@@ -44,6 +44,18 @@ internal sealed class BlockHash : IDisposable
         }
     }
 
+    public void Append(ReadOnlySpan<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            var count = Math.Min(bytes.Length, BlockBytes - _filled);
+            bytes[..count].CopyTo(_block.AsSpan(_filled));
+            bytes = bytes[count..];
+            _filled += count;
+            if (_filled == BlockBytes) EndBlock();
+        }
+    }
+
     /// <summary>The hash of all that was appended.</summary>
     public string Finish()
     {

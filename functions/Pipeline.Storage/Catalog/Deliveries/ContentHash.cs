@@ -26,18 +26,26 @@ internal static class ContentHash
     /// <summary>A hash as a pseudonymised table stores it. A plain one would let anybody test guesses of a file's real values.</summary>
     public static string Keyed(PseudonymRing ring, string hash) => IsKeyed(hash) ? hash : KeyedPrefix + Shorten(ring.Sign(hash));
 
-    /// <summary>That of a local file after decompression, so that a file keeps it when it is archived.</summary>
-    public static async Task<string> OfFileAsync(string file, string path, CancellationToken ct)
+    /// <summary>The hashes of a local file after decompression, so that the file is still known when it is archived.</summary>
+    public static async Task<FileFindings> OfFileAsync(string file, string path, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        using var hash = new BlockHash();
-        await foreach (var (unpacked, _) in Packed.OpenAllAsync(file, path, folder, ct))
+        using var whole = new BlockHash();
+        var members = new List<ZipMember>();
+        await foreach (var (unpacked, name) in Packed.OpenAllAsync(file, path, folder, ct))
         {
             await using var content = PortableFile.OpenRead(unpacked);
-            await hash.AppendAsync(content, ct);
+            using var own = new BlockHash();
+            await own.AppendAsync(content, ct);
+            var hash = own.Finish();
+            content.Position = 0;
+            var ofText = TextHash.AppliesTo(name) ? await TextHash.OfAsync(content, ct) : hash;
+            members.Add(new ZipMember(name, hash, ofText == hash ? null : ofText));
+            content.Position = 0;
+            if (Packed.Is(path, out _)) await whole.AppendAsync(content, ct);
         }
 
-        return hash.Finish();
+        return members is [var only] ? new(only.Hash) { TextHash = only.TextHash } : new(whole.Finish()) { Members = members };
     }
 
     /// <summary>Whether the hash of a file covers all its bytes, and not only a Parquet footer or some blocks.</summary>

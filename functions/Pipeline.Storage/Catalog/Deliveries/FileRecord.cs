@@ -9,6 +9,9 @@ internal enum FileDefectKind
     MissingColumns,
     Duplicate,
     TruncatedRow,
+    ShortRows,
+    ErrorCells,
+    UnsavedFormulas,
     Subtotals,
 
     /// <summary>COPY INTO has left it out. The reason may quote values, so the log does not have it.</summary>
@@ -23,19 +26,19 @@ internal enum FileDefectKind
 /// <param name="Subject">The missing columns, or the file with the same content; otherwise empty.</param>
 internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
 {
-    public const string TruncatedRow = "Its last row lacks values, so the file may be truncated.";
-    public const string Subtotals = "It has subtotal rows, whose amounts are counted twice.";
+    /// <summary>The number of values that are null although the file should have had them; 0 if none are, or before version 1.6.</summary>
+    public long LostValues { get; init; }
 
-    /// <summary>The defect that a reader's warning reports; null for another warning.</summary>
-    public static FileDefect? Of(string warning)
-    {
-        if (warning.EndsWith(TruncatedRow, StringComparison.Ordinal)) return new FileDefect(FileDefectKind.TruncatedRow);
-        return warning.EndsWith(Subtotals, StringComparison.Ordinal) ? new FileDefect(FileDefectKind.Subtotals) : null;
-    }
+    /// <summary>The stored form of a reader's defect. Both kinds have one name.</summary>
+    public static FileDefect Of(ReadDefect defect) => new(Enum.Parse<FileDefectKind>($"{defect.Kind}")) { LostValues = defect.LostValues };
+
+    public static FileDefect OfMissingColumns(FileRecord file, IReadOnlyList<string> columns) =>
+        new(FileDefectKind.MissingColumns, FileNames.Some(columns)) { LostValues = file.Rows * columns.Count };
 
     public bool IsAllowedBy(LoadOptions options) => Kind switch
     {
-        FileDefectKind.MissingColumns or FileDefectKind.TruncatedRow => options.MissingColumns == LoadPolicy.Allow,
+        FileDefectKind.MissingColumns or FileDefectKind.TruncatedRow or FileDefectKind.ShortRows or FileDefectKind.ErrorCells
+            or FileDefectKind.UnsavedFormulas => options.MissingColumns == LoadPolicy.Allow,
         FileDefectKind.Duplicate => options.Duplicates == LoadPolicy.Allow,
         _ => false,
     };
@@ -49,12 +52,15 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
             + $"'pipeline datasets restore' and load again, or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.Duplicate => $"It has the same content as '{Subject}'. Remove it with 'pipeline datasets delete {dataset} --file', "
             + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
-        FileDefectKind.TruncatedRow => $"{TruncatedRow} Deliver the whole file.",
+        FileDefectKind.TruncatedRow => $"{DescribeAsRead()} Deliver the whole file.",
+        FileDefectKind.Subtotals => $"{DescribeAsRead()} Deliver it without them.",
         FileDefectKind.Skipped => "COPY INTO has skipped it, and its job says why. Correct or remove it, and load again.",
         FileDefectKind.Changed => "It has changed since. To load the new content, delete its earlier rows and run COPY INTO with "
             + "ON CHANGE APPEND. To keep them, run it with ON CHANGE SKIP.",
-        _ => $"{Subtotals} Deliver it without them.",
+        _ => $"{DescribeAsRead()} Deliver a corrected file, or run {LoadOptions.Statement(dataset, "missing_columns", "allow")}.",
     };
+
+    private string DescribeAsRead() => new ReadDefect(Enum.Parse<ReadDefectKind>($"{Kind}"), LostValues).Describe();
 }
 
 /// <summary>What a table's log says of a file that was loaded.</summary>
@@ -63,8 +69,17 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
 /// <param name="At">When it was loaded.</param>
 internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 {
+    private const int MaxNotesLength = 200;
+    private const int MaxChanges = 20;
+
     /// <summary>Its <see cref="ContentHash"/>; null if it is known by name only.</summary>
     public string? Hash { get; init; }
+
+    /// <summary>Its <see cref="Storage.TextHash"/>; null if that equals <see cref="Hash"/>, or is unknown.</summary>
+    public string? TextHash { get; init; }
+
+    /// <summary>The files of a zip that has several; otherwise null.</summary>
+    public IReadOnlyList<ZipMember>? Members { get; init; }
 
     /// <summary>The hash of other content under its name, which COPY INTO has not loaded; otherwise null.</summary>
     public string? ChangedHash { get; init; }
@@ -72,8 +87,11 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     /// <summary>The size of a file behind a connection, by which COPY INTO picks the files to compare with it; otherwise 0.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>What was guessed, skipped or changed; null if nothing was.</summary>
+    /// <summary>What was guessed about its layout; null if nothing was.</summary>
     public string? Notes { get; init; }
+
+    /// <summary>The cells that were not stored as written, for the first columns; null if there are none.</summary>
+    public IReadOnlyList<ChangedCells>? Changes { get; init; }
 
     /// <summary>Null if it has none.</summary>
     public IReadOnlyList<FileDefect>? Defects { get; init; }
@@ -95,6 +113,28 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
         return this with { Defects = defects.Count > 0 ? defects : null };
     }
 
+    /// <summary>The record with the file's findings, and with a defect of its columns if it has one.</summary>
+    public FileRecord With(FileFindings findings, FileDefect? ofColumns = null)
+    {
+        var defects = findings.Defects.Select(FileDefect.Of).Append(ofColumns).OfType<FileDefect>().ToList();
+        var described = this with
+        {
+            Hash = findings.Hash, TextHash = findings.TextHash, Members = findings.Members, Defects = defects.Count > 0 ? defects : null,
+        };
+        if (ContentHash.IsKeyed(findings.Hash)) return described;
+        var notes = string.Concat(FirstSentences(findings.Warnings).EnumerateRunes().Take(MaxNotesLength));
+        return described with
+        {
+            Notes = notes.Length > 0 ? notes : null, Changes = findings.Changes.Count > 0 ? [.. findings.Changes.Take(MaxChanges)] : null,
+        };
+    }
+
+    /// <summary>All that was guessed or changed, in words; empty if nothing was.</summary>
+    public string DescribeGuesses() => $"{Notes} {FirstSentences(ReadReport.Describe(Changes ?? []))}".Trim();
+
+    /// <summary>The number of values that are null although the file should have had them.</summary>
+    public long LostValues() => Defects?.Sum(defect => defect.LostValues) ?? 0;
+
     /// <summary>Its path as it was delivered.</summary>
     public string ShownName() => RowOrigins.AsUploaded(Name);
 
@@ -113,7 +153,11 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     /// <summary>The record for a pseudonymised table. It has no notes, as they may quote values.</summary>
     public FileRecord WithKeyedHash(PseudonymRing ring) =>
-        this with { Hash = Hash is null ? null : ContentHash.Keyed(ring, Hash), ChangedHash = null, Notes = null };
+        this with
+        {
+            Hash = Hash is null ? null : ContentHash.Keyed(ring, Hash),
+            TextHash = null, Members = null, ChangedHash = null, Notes = null, Changes = null,
+        };
 
     /// <summary>The same for a file behind a connection, whose path may name a person, and is nowhere else in the log.</summary>
     public FileRecord WithoutPath(PseudonymRing ring) =>
@@ -121,4 +165,8 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     public static string ContentKeyOf(string name, string hash) =>
         string.Join('/', name.Split('/')[..^1].Where(HivePartition.IsPartition).Append(hash));
+
+    // The further sentences of a note give advice.
+    private static string FirstSentences(IEnumerable<string> notes) =>
+        string.Join(' ', notes.Select(note => note.Split(". ")[0].TrimEnd('.') + '.'));
 }

@@ -4,12 +4,13 @@ namespace Pipeline.Storage;
 
 /// <summary>A file that has been read for its table.</summary>
 /// <param name="File">The version that was read.</param>
-/// <param name="Hash">Its <see cref="ContentHash"/>; null if it is not recorded.</param>
-/// <param name="Warnings">What its reader has reported.</param>
-internal sealed record Delivery(ObjectInfo File, string? Hash, IReadOnlyList<string> Warnings)
+/// <param name="Findings">What reading it has shown.</param>
+internal sealed record Delivery(ObjectInfo File, FileFindings Findings)
 {
     /// <summary>Its name in a <see cref="FileRecord"/>.</summary>
     public string Name { get; init; } = NameOf(File.Path);
+
+    public string? Hash => Findings.Hash;
 
     public bool IsParquet => DatasetFolders.IsDataFile(File.Path);
 
@@ -22,8 +23,6 @@ internal sealed record Delivery(ObjectInfo File, string? Hash, IReadOnlyList<str
 /// <param name="now">The time of the commit.</param>
 internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOffset now)
 {
-    private const int MaxNotesLength = 200;
-
     private static readonly StringComparer s_names = StringComparer.OrdinalIgnoreCase;
 
     private readonly LoadOptions _options = LoadOptions.Of(table);
@@ -46,11 +45,11 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
             .SelectMany(same => same.Select(file => file.File)),
     ];
 
-    /// <summary>Completes a record under the default options, given its reader's warnings and the columns that stay null.</summary>
-    public static FileRecord DescribeByDefault(FileRecord file, IReadOnlyList<string> warnings, IReadOnlyList<string> missing)
+    /// <summary>Completes a record under the default options, given its findings and the columns that stay null.</summary>
+    public static FileRecord DescribeByDefault(FileRecord file, FileFindings findings, IReadOnlyList<string> missing)
     {
         var lacksValues = file.Rows > 0 && missing.Count > 0 && !HasOptionalColumns(file);
-        return WithFindings(file, warnings, lacksValues ? new FileDefect(FileDefectKind.MissingColumns, FileNames.Some(missing)) : null);
+        return file.With(findings, lacksValues ? FileDefect.OfMissingColumns(file, missing) : null);
     }
 
     /// <summary>The actions that record the files of a plain folder as it becomes a table.</summary>
@@ -59,9 +58,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         var records =
             from file in files.DistinctBy(file => Delivery.NameOf(file.Object.Path))
             let found = FindingsOf(Delivery.NameOf(file.Object.Path), file)
-            where found.Hash is not null || found.Warnings.Count > 0
-            let record = new FileRecord(found.Name, file.Footer.Rows, file.Object.LastModified) { Hash = found.Hash }
-            select WithFindings(record, found.Warnings, null);
+            where found.Hash is not null || found.Findings.Defects.Count > 0
+            select new FileRecord(found.Name, file.Footer.Rows, file.Object.LastModified).With(found.Findings);
         return FileRecords.ReplaceAll(null, FileRecords.After(null, [], [.. records]));
     }
 
@@ -98,31 +96,21 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     /// <exception cref="IncompatibleColumnsException">It is rejected.</exception>
     public FileRecord Describe(FileRecord record, DatasetFile file, DatasetFile first)
     {
-        var (_, hash, warnings) = FindingsOf(record.Name, file);
-        var described = WithFindings(record with { Hash = hash }, warnings, CheckColumns(record, file, first));
-        return _options.MissingColumns == LoadPolicy.Reject && described.Find(FileDefectKind.TruncatedRow) is not null
-            ? throw Rejected(record, "lacks values in its last row, so it may be truncated. Deliver the whole file.") : described;
+        var findings = FindingsOf(record.Name, file).Findings;
+        var described = record.With(findings, CheckColumns(record, file, first));
+        var loss = findings.Defects.FirstOrDefault(defect => defect.Kind != ReadDefectKind.Subtotals);
+        if (loss is null || _options.MissingColumns != LoadPolicy.Reject) return described;
+        throw Rejected(record, loss.Kind == ReadDefectKind.TruncatedRow
+            ? "lacks values in its last row, so it may be truncated. Deliver the whole file."
+            : $"lacks values. {loss.Describe()} Deliver a corrected file, or run {LoadOptions.Statement(dataset, "missing_columns", "warn")}.");
     }
 
     private Delivery FindingsOf(string name, DatasetFile file)
     {
-        var inFooter = UploadFindings.Read(file);
+        var inFooter = FileFindings.Read(file);
         // In a plain folder, a converted upload looks like a copied blob.
         if (table is null && inFooter.Hash is not null && RowOrigins.AsUploaded(name) != name) return inFooter;
         return Copies.GetValueOrDefault(name) ?? Uploads.GetValueOrDefault(name) ?? inFooter;
-    }
-
-    private static FileRecord WithFindings(FileRecord record, IReadOnlyList<string> warnings, FileDefect? ofColumns)
-    {
-        var defects = warnings.Select(FileDefect.Of).Append(ofColumns).OfType<FileDefect>().Distinct().ToList();
-        var notes =
-            string.Join(' ', warnings.Where(text => FileDefect.Of(text) is null).Select(text => text.Split(". ")[0].TrimEnd('.') + '.'));
-        return record with
-        {
-            Defects = defects.Count > 0 ? defects : null,
-            Notes = notes.Length > 0 && !ContentHash.IsKeyed(record.Hash)
-                ? string.Concat(notes.EnumerateRunes().Take(MaxNotesLength)) : null,
-        };
     }
 
     private FileDefect? CheckColumns(FileRecord record, DatasetFile file, DatasetFile first)
@@ -151,7 +139,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         if (missing.Count == 0 || _options.MissingColumns == LoadPolicy.Allow) return null;
         return _options.MissingColumns == LoadPolicy.Reject
             ? throw Rejected(record, $"lacks {ReadReport.Names(missing)}. Correct its header, or {remedy}")
-            : new FileDefect(FileDefectKind.MissingColumns, FileNames.Some(missing));
+            : FileDefect.OfMissingColumns(record, missing);
     }
 
     private void RejectDuplicates(IEnumerable<FileRecord> added)

@@ -18,6 +18,9 @@ internal enum UnloadedCause
     NotInManifest,
     NotInLog,
     Missing,
+
+    /// <summary>Nothing is wrong with the file, whose load has yet to end.</summary>
+    Waiting,
 }
 
 /// <summary>One version of a file that has not become rows.</summary>
@@ -48,6 +51,14 @@ internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cau
     [JsonIgnore]
     public bool AwaitsCommit => Cause is UnloadedCause.NoSuccessMarker or UnloadedCause.NotInManifest or UnloadedCause.NotInLog;
 
+    /// <summary>Whether the file is about to be loaded.</summary>
+    [JsonIgnore]
+    public bool IsWaiting => Cause == UnloadedCause.Waiting;
+
+    /// <summary>The file's path in the dataset's folder.</summary>
+    [JsonIgnore]
+    public string Name => Path[(Path.IndexOf('/') + 1)..];
+
     /// <summary>The reason and the remedy, without any of the file's values.</summary>
     public (string Reason, string Remedy) Explain() => Cause switch
     {
@@ -55,6 +66,7 @@ internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cau
             "It is corrupt or does not fit the table, and was deleted because the dataset is pseudonymised.",
             "Run 'preview' on your copy, correct it and copy it again."),
         UnloadedCause.Rejected => ("It is corrupt or does not fit the table.", "Copy a corrected file over it, or delete it."),
+        UnloadedCause.Waiting => ("It has arrived, and is about to be loaded.", "Wait, or end the delivery with a _SUCCESS marker."),
         UnloadedCause.Missing =>
             ("It is a data file of the table, and was deleted from its folder.", ObjectNotFoundException.MissingFileRemedy),
         UnloadedCause.ImportFailed => ("Its import job failed or was cancelled.", "Restart that job, or copy the file again."),
@@ -84,5 +96,5 @@ internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cau
     };
 
     /// <summary>The entry as the API returns it.</summary>
-    public UnloadedFile ToView() => new(Path[(Path.IndexOf('/') + 1)..], Error ?? Explain().Reason, Explain().Remedy, Since);
+    public UnloadedFile ToView() => new(Name, Error ?? Explain().Reason, Explain().Remedy, Since);
 }

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Pipeline.Storage;
 
-/// <summary>The stored list of the files in a dataset's folder that have not become rows. It exists only while there are some.</summary>
+/// <summary>The stored list of the files in a dataset's folder that wait or cannot be loaded. It exists only while there are some.</summary>
 /// <remarks>Its first line is a summary, so that a query's warning costs the same for any number of files. Each further line is an entry.
 /// It lies in the dataset's folder, and so follows the dataset's policy.</remarks>
 /// <param name="Dataset">The dataset.</param>
@@ -12,42 +12,45 @@ namespace Pipeline.Storage;
 /// <param name="Entries">The entries by path.</param>
 internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDictionary<string, UnloadedEntry> Entries)
 {
-    private const int MaxShownName = 100;
+    private const int MaxShownName = 200;
 
     public static string PathOf(string dataset) => $"{dataset}/_imports/unloaded.jsonl";
 
-    public static async Task<UnloadedList> ReadAsync(IObjectStore store, string dataset, CancellationToken ct)
+    public static async Task<UnloadedList> ReadAsync(IObjectStore store, string dataset, CancellationToken ct) =>
+        (await ReadShortAsync(store, dataset, int.MaxValue, ct))!;
+
+    /// <summary>The list if it has fewer entries than a limit; otherwise null.</summary>
+    public static async Task<UnloadedList?> ReadShortAsync(IObjectStore store, string dataset, int limit, CancellationToken ct)
     {
         var stored = await store.FindAsync(DatasetFolders.Container, PathOf(dataset), ct);
-        var entries = stored is null ? [] : (await ReadFirstAsync(store, dataset, int.MaxValue, ct)).Entries;
-        return new UnloadedList(dataset, stored?.ETag, entries.ToDictionary(entry => entry.Path, StringComparer.Ordinal));
+        var entries = stored is null ? [] : (await ReadLinesAsync(store, dataset, limit, ct)).Entries;
+        return entries.Count >= limit ? null : new(dataset, stored?.ETag, entries.ToDictionary(entry => entry.Path, StringComparer.Ordinal));
     }
 
-    /// <summary>The number of entries, and the first of them. Failures come before files that await a commit.</summary>
+    /// <summary>The number of files that cannot be loaded, and the first of them. Failures come before files that await a commit.</summary>
     public static async Task<(int Count, List<UnloadedEntry> Entries)> ReadFirstAsync(
         IObjectStore store, string dataset, int max, CancellationToken ct)
     {
-        try
-        {
-            using var reader = new StreamReader(await store.OpenReadAsync(DatasetFolders.Container, PathOf(dataset), ct));
-            var count = Parse<Summary>(await reader.ReadLineAsync(ct) ?? "").Count;
-            var entries = new List<UnloadedEntry>();
-            while (entries.Count < max && await reader.ReadLineAsync(ct) is { } line) entries.Add(Parse<UnloadedEntry>(line));
-            return (count, entries);
-        }
-        catch (Exception e) when (e is ObjectNotFoundException or JsonException)
-        {
-            return (0, []); // The next sweep makes it again from the folder.
-        }
+        var (summary, entries) = await ReadLinesAsync(store, dataset, max, ct);
+        return (summary.Count, entries.FindAll(entry => !entry.IsWaiting));
     }
 
-    /// <summary>A summary of a dataset's list that quotes no values; null if it is empty.</summary>
-    public static async Task<string?> SummarizeAsync(IObjectStore store, string dataset, CancellationToken ct)
+    /// <summary>The counts of a dataset's list, and its first entries as issues, in one request. Waiting files come last.</summary>
+    /// <remarks>The issues of loaded files need no request: see <see cref="FileIssue.InLog"/>.</remarks>
+    public static async Task<(int NotLoaded, int Waiting, List<FileIssue> First)> ReadIssuesAsync(
+        IObjectStore store, string dataset, int max, CancellationToken ct)
     {
-        if (await ReadFirstAsync(store, dataset, 1, ct) is not (var count, [var first])) return null;
-        var name = string.Concat(first.Path[(first.Path.LastIndexOf('/') + 1)..].EnumerateRunes().Take(MaxShownName));
-        var (reason, remedy) = first.Explain();
-        return $"{Describe(dataset, count)}. '{name}': {reason} {remedy} 'pipeline datasets {dataset}' has the details.";
+        var (summary, entries) = await ReadLinesAsync(store, dataset, max, ct);
+        return (summary.Count, summary.Waiting, entries.ConvertAll(FileIssue.Of));
+    }
+
+    /// <summary>A summary of a dataset's list that quotes no values, and whether all its files only wait; null if it is empty.</summary>
+    public static async Task<(string Text, bool IsWaiting)?> SummarizeAsync(IObjectStore store, string dataset, CancellationToken ct)
+    {
+        if (await ReadIssuesAsync(store, dataset, 1, ct) is not (var notLoaded, var waiting, [var first])) return null;
+        var name = string.Concat(first.Path.EnumerateRunes().TakeLast(MaxShownName));
+        var details = notLoaded == 0 ? "information_schema.files" : $"'pipeline datasets {dataset}'";
+        return ($"{Describe(dataset, notLoaded + waiting)}. '{name}': {first.Explanation} {details} has the details.", notLoaded == 0);
     }
 
     /// <summary>Whether a dataset has a list. A statement asks the store once.</summary>
@@ -74,23 +77,19 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
     public static Task AddAsync(IObjectStore store, string dataset, IReadOnlyList<UnloadedEntry> added, CancellationToken ct) =>
         added.Count == 0 ? Task.CompletedTask : UpdateAsync(store, dataset, stored => added.UnionBy(stored, entry => entry.Path), ct);
 
-    /// <summary>The entry of this very version of a file; null if there is none.</summary>
-    public UnloadedEntry? Find(ObjectInfo file) => Entries.TryGetValue(file.Path, out var entry) && entry.ETag == file.ETag ? entry : null;
+    /// <summary>The entry that keeps this very version of a file out; null if there is none.</summary>
+    public UnloadedEntry? Find(ObjectInfo file) => Entries.TryGetValue(file.Path, out var entry) && entry.ETag == file.ETag && !entry.IsWaiting ? entry : null;
 
     /// <summary>Stores other entries, unless they are the same. Returns false if the list has changed since it was read.</summary>
     public async Task<bool> TryReplaceAsync(IObjectStore store, IReadOnlyList<UnloadedEntry> entries, CancellationToken ct)
     {
-        if (entries.Count == 0)
-        {
-            if (ETag is null) return true;
-            if ((await store.FindAsync(DatasetFolders.Container, PathOf(Dataset), ct))?.ETag != ETag) return false;
-            await store.DeleteAsync(DatasetFolders.Container, PathOf(Dataset), ct);
-            return true;
-        }
+        if (entries.Count == 0) return ETag is null || await store.DeleteIfMatchAsync(DatasetFolders.Container, PathOf(Dataset), ETag, ct);
 
         if (entries.Count == Entries.Count && entries.All(entry => entry == Entries.GetValueOrDefault(entry.Path))) return true;
+        var waiting = entries.Count(entry => entry.IsWaiting);
         var lines = entries.OrderBy(entry => entry.Cause).ThenBy(entry => entry.Path, StringComparer.Ordinal)
-            .Prepend<object>(new Summary(entries.Count)).Select(line => JsonSerializer.Serialize(line, StoredJson.Options));
+            .Prepend<object>(new Summary(entries.Count - waiting, waiting))
+            .Select(line => JsonSerializer.Serialize(line, StoredJson.Options));
         using var content = new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines)));
         try
         {
@@ -104,7 +103,24 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
         }
     }
 
+    private static async Task<(Summary Summary, List<UnloadedEntry> Entries)> ReadLinesAsync(
+        IObjectStore store, string dataset, int max, CancellationToken ct)
+    {
+        try
+        {
+            using var reader = new StreamReader(await store.OpenReadAsync(DatasetFolders.Container, PathOf(dataset), ct));
+            var summary = Parse<Summary>(await reader.ReadLineAsync(ct) ?? "");
+            var entries = new List<UnloadedEntry>();
+            while (entries.Count < max && await reader.ReadLineAsync(ct) is { } line) entries.Add(Parse<UnloadedEntry>(line));
+            return (summary, entries);
+        }
+        catch (Exception e) when (e is ObjectNotFoundException or JsonException)
+        {
+            return (new Summary(0), []); // The next sweep makes the list again from the folder.
+        }
+    }
+
     private static T Parse<T>(string line) => JsonSerializer.Deserialize<T>(line, StoredJson.Options) ?? throw new JsonException();
 
-    private sealed record Summary(int Count);
+    private sealed record Summary(int Count, int Waiting = 0);
 }

@@ -29,8 +29,8 @@ public sealed record LocalSlice(string Path, IReadOnlyList<RowRange>? Rows, bool
     /// <summary>What the conversion of a row-oriented file has found; null for Parquet.</summary>
     internal ConvertedFile? Converted { get; init; }
 
-    /// <summary>The <see cref="ContentHash"/> of a row-oriented file that is loaded into a table; otherwise null.</summary>
-    internal string? Hash { get; init; }
+    /// <summary>The findings of a converted file that is loaded into a table; otherwise null.</summary>
+    internal FileFindings? Findings { get; init; }
 
     /// <summary>The slice as a part of a table.</summary>
     /// <param name="partitionColumns">The table's partition columns.</param>

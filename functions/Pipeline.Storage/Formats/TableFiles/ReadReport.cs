@@ -25,13 +25,24 @@ internal sealed class ReadReport
 
     private readonly List<(string Text, string WithValues)> _notes = [];
     private readonly SortedDictionary<CellChange, OrderedDictionary<string, long>> _changes = [];
+    private readonly SortedDictionary<ReadDefectKind, long> _defects = [];
+
+    /// <summary>The faults that make the file's totals wrong.</summary>
+    public IReadOnlyList<ReadDefect> Defects => [.. _defects.Select(defect => new ReadDefect(defect.Key, defect.Value))];
+
+    /// <summary>The changed cells of each column.</summary>
+    public IReadOnlyList<ChangedCells> ChangedCells =>
+        [.. _changes.SelectMany(change => change.Value, (change, column) => new ChangedCells(change.Key, column.Key, column.Value))];
+
+    /// <summary>What was guessed about the file's layout, without any value.</summary>
+    public IReadOnlyList<string> Notes => [.. _notes.Select(note => note.Text)];
 
     /// <summary>The report for whoever has the file; it may quote values. Null if there is nothing to report.</summary>
-    public string? Hint => _notes.Count + _changes.Count == 0 ? null
-        : string.Join(' ', _notes.Select(note => note.WithValues).Concat(Changes()));
+    public string? Hint => _notes.Count + _changes.Count + _defects.Count == 0 ? null
+        : string.Join(' ', _notes.Select(note => note.WithValues).Concat(Findings()));
 
     /// <summary>The report without any value, so that it can be stored with a job.</summary>
-    public IReadOnlyList<string> Warnings => [.. _notes.Select(note => note.Text).Concat(Changes())];
+    public IReadOnlyList<string> Warnings => [.. Notes, .. Findings()];
 
     /// <summary>A number with its noun, such as "1 row" or "1,200 rows".</summary>
     public static string Plural(long count, string noun) =>
@@ -52,22 +63,40 @@ internal sealed class ReadReport
         if (!_notes.Exists(note => note.Text == text)) _notes.Add((text, withValues ?? text));
     }
 
-    /// <summary>Adds all that another report has.</summary>
-    public void Add(ReadReport other)
+    /// <summary>Adds a defect, in place of an earlier one of its kind: a reader may pass over a file twice.</summary>
+    public void Add(ReadDefect defect) => _defects[defect.Kind] = defect.LostValues;
+
+    /// <summary>Adds the report of a file that was unpacked.</summary>
+    /// <param name="other">The unpacked file's report.</param>
+    /// <param name="member">Its name if the archive has several files; otherwise null.</param>
+    public void Add(ReadReport other, string? member = null)
     {
-        foreach (var (text, withValues) in other._notes) Add(text, withValues);
-        foreach (var change in other.Changes()) Add(change);
+        foreach (var (text, withValues) in other._notes)
+        {
+            if (member is null) Add(text, withValues);
+            else Add($"{member}: {text}");
+        }
+
+        foreach (var (kind, lost) in other._defects) _defects[kind] = _defects.GetValueOrDefault(kind) + lost;
+        foreach (var (change, column, count) in other.ChangedCells) Count(change, column, count);
+        if (member is not null && other._defects.Count > 0) Add($"{member} is incomplete or has subtotals.");
     }
 
-    /// <summary>Counts one cell.</summary>
-    public void Count(CellChange change, string column)
+    /// <summary>Counts changed cells.</summary>
+    public void Count(CellChange change, string column, long count = 1)
     {
         if (!_changes.TryGetValue(change, out var columns)) _changes[change] = columns = [];
-        columns[column] = columns.GetValueOrDefault(column) + 1;
+        columns[column] = columns.GetValueOrDefault(column) + count;
     }
 
-    private IEnumerable<string> Changes() => _changes.Select(change =>
-        Describe(change.Key, $"{Plural(change.Value.Values.Sum(), "value")} in {Names(change.Value.Keys)}", change.Value.Keys.First()));
+    /// <summary>One note for each kind of change.</summary>
+    public static IEnumerable<string> Describe(IEnumerable<ChangedCells> changes) => changes.GroupBy(cells => cells.Kind).Select(same =>
+    {
+        var columns = same.Select(cells => cells.Column).ToList();
+        return Describe(same.Key, $"{Plural(same.Sum(cells => cells.Count), "value")} in {Names(columns)}", columns[0]);
+    });
+
+    private IEnumerable<string> Findings() => Defects.Select(defect => defect.Describe()).Concat(Describe(ChangedCells));
 
     private static string Describe(CellChange change, string values, string column)
     {

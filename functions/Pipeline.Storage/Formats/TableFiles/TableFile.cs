@@ -53,14 +53,16 @@ internal static class TableFile
     /// <param name="folder">Where the Parquet file goes.</param>
     /// <param name="ct">Stops the work.</param>
     /// <param name="table">The columns of the table that the rows are for; null for a new one.</param>
+    /// <param name="report">Takes what is guessed, skipped or changed; null if the facts are enough.</param>
     /// <returns>The Parquet file, and what was found out of the other.</returns>
     /// <exception cref="DamagedFileException">It is no table; the message says where, and what to do.</exception>
     public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
-        string file, string path, TextOptions options, TaskFolder folder, CancellationToken ct, KnownColumns? table = null)
+        string file, string path, TextOptions options, TaskFolder folder, CancellationToken ct, KnownColumns? table = null,
+        ReadReport? report = null)
     {
         try
         {
-            var context = new ReadContext(options, await (table ?? KnownColumns.None).WithAsync(options, ct));
+            var context = new ReadContext(options, await (table ?? KnownColumns.None).WithAsync(options, ct)) { Report = report ?? new() };
             var (parquet, facts) = Packed.Is(path, out _)
                 ? await ZippedTables.ConvertAsync(file, path, context, folder, ct)
                 : await ConvertAsync(await Packed.OpenAsync(file, path, folder, ct), context, folder, ct);

@@ -43,8 +43,7 @@ internal static class ZippedTables
         }
 
         report.Add($"Joined the rows of {ReadReport.Plural(tables.Count, "file")}.");
-        foreach (var warning in tables.SelectMany(table => table.Report.Warnings, (table, text) => $"{table.Name}: {text}"))
-            report.Add(warning);
+        foreach (var table in tables) report.Add(table.Report, table.Name);
         var schema = DatasetSchema.Join("archive", tables.ConvertAll(table => table.AsDatasetFile()), []).ToTable("t", []);
         var target = folder.File($"{Guid.NewGuid():N}.parquet");
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });

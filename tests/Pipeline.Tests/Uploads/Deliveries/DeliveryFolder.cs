@@ -55,6 +55,9 @@ internal sealed class DeliveryFolder(TestCluster cluster, string table)
         await LoadAsync();
     }
 
+    /// <summary>Delivers the notification of a blob. Its dataset's watch then waits for the end of the delivery.</summary>
+    public Task NotifyAsync(string name) => Create<UploadWatch>().NoticeAsync(Stream.Null, $"{table}/{name}", cluster.Hub.Client, default);
+
     /// <summary>Sweeps the folder until nothing is left to load.</summary>
     public Task LoadAsync() => Poll.UntilAsync(async () =>
     {

@@ -185,7 +185,7 @@ internal static class PlainText
             var seen = dialect.Names.Select(_ => new TextColumn(context.Options)).ToList();
             var report = new ReadReport();
             if (!dialect.HasQuotes || TextTable.Profile(new StringReader(first), dialect, seen, report, ct) == 0) return null;
-            if (report.Warnings.Contains(FileDefect.Subtotals)) return null;
+            if (report.Defects.Count > 0) return null;
             var last = Encoding.UTF8.GetString(rest.Span[(rest.Span.IndexOf((byte)'\n') + 1)..]);
             var withoutHeader = dialect with { FirstLine = 1 };
             if (length == head.Length) TextTable.Profile(new StringReader(last), withoutHeader, seen, new ReadReport(), ct);

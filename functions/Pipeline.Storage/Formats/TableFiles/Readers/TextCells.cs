@@ -12,6 +12,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     private char[] _unescaped = [];
     private long _emptyRows;
     private long _shortRows;
+    private long _missingValues;
     private long _fences;
     private bool _isShort;
 
@@ -75,7 +76,8 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
 
         if (_fences > 0) report.Add($"Skipped {ReadReport.Plural(_fences, "line")} with only a Markdown fence.");
         if (_shortRows > 0) report.Add($"Filled {ReadReport.Plural(_shortRows, "row")} with nulls, for lack of values at the end.");
-        if (_isShort && _shortRows == 1 && !dialect.QuotesStrings) report.Add(FileDefect.TruncatedRow);
+        if (_shortRows > 0 && !dialect.QuotesStrings)
+            report.Add(new ReadDefect(_isShort && _shortRows == 1 ? ReadDefectKind.TruncatedRow : ReadDefectKind.ShortRows, _missingValues));
     }
 
     /// <inheritdoc/>
@@ -95,6 +97,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
         if (!dialect.HasQuotes && _reader.Record.Contains('"'))
             throw new FormatException($"Line {Line} has a quote and too few values, and the file's quoting is inconsistent. {QuoteAdvice}");
         _shortRows++;
+        _missingValues += _namedColumns - Count;
     }
 
     private bool IsSkipped()

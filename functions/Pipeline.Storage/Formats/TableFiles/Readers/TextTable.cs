@@ -80,7 +80,7 @@ internal static class TextTable
         void AddTotal()
         {
             if (total.Count == 0) return;
-            if (IsSubtotal(columns, total.ConvertAll(cell => cell.Text.Trim()))) report.Add(FileDefect.Subtotals);
+            if (IsSubtotal(columns, total.ConvertAll(cell => cell.Text.Trim()))) report.Add(new ReadDefect(ReadDefectKind.Subtotals));
             foreach (var (column, (kind, value)) in columns.Zip(total))
             {
                 column.Add(new Cell(kind, value));

@@ -37,12 +37,8 @@ internal static class Workbook
         var target = folder.File("sheet.csv");
         await using var text = new StreamWriter(target, append: false, new UTF8Encoding(false)) { NewLine = "\n" };
         var blanks = SheetBlanks.Find(file, wanted);
-        if (blanks.Errors > 0) report.Add($"Read {ReadReport.Plural(blanks.Errors, "error")} such as #DIV/0! as null.");
-        if (blanks.UnsavedFormulas > 0)
-        {
-            report.Add($"Read {ReadReport.Plural(blanks.UnsavedFormulas, "formula")} without a saved result as null. "
-                + "To compute the results, open the workbook in Excel and save it.");
-        }
+        if (blanks.Errors > 0) report.Add(new ReadDefect(ReadDefectKind.ErrorCells, blanks.Errors));
+        if (blanks.UnsavedFormulas > 0) report.Add(new ReadDefect(ReadDefectKind.UnsavedFormulas, blanks.UnsavedFormulas));
 
         var cells = new SheetCells(reader, report);
         for (var row = 1; reader.Read(); row++)

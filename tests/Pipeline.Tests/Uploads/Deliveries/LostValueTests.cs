@@ -1,0 +1,80 @@
+using System.Text;
+using ClosedXML.Excel;
+using Pipeline.Storage;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Uploads.Deliveries;
+
+/// <summary>A table is not healthy while it lacks a delivered file or one of its values.</summary>
+[Trait("Tier", "Full")]
+public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedCluster>
+{
+    private readonly ClusterSession _session = new(shared.Cluster);
+
+    [Fact]
+    public async Task Files_WithLostValues_AreFlaggedWithTheirCounts_OrRejected()
+    {
+        var folder = new DeliveryFolder(shared.Cluster, "losses");
+        await _session.RunAsync("create table losses (shop int, n int, amount int)");
+        await folder.CopyAsync("north/cut.csv", "shop,n,amount\n1,1,10\n1\n1,3,30\n");
+        await folder.CopyAsync("north/error.xlsx", Workbook(cell => cell.Value = XLError.CellReference));
+        await folder.CopyAsync("south/formula.xlsx", Workbook(cell => cell.FormulaA1 = "B2*2"));
+        await folder.CopyAsync("south/week.zip", DeliveryFolder.Zip("shop,n,amount\n2,1\n2,2,2\n", "shop,n,amount\n3,1\n3,2\n3,3,3\n"));
+        await folder.LoadAsync();
+
+        var table = await shared.Cluster.AnyHost().Get<TableCommitter>().FindLogAsync("losses", default);
+        Assert.Equal(
+            ["north/cut.csv Flagged 2", "north/error.xlsx Flagged 1", "south/formula.xlsx Flagged 1", "south/week.zip Flagged 3"],
+            FileIssue.InLog(table!).Select(issue => $"{issue.Path} {issue.Kind} {issue.LostValues}").Order(StringComparer.Ordinal));
+        Assert.Equal("Degraded", (await folder.DescribeAsync()).Health);
+
+        await _session.RunAsync("alter table losses set (missing_columns = 'reject')");
+        await folder.DeliverAsync("east/cut.csv", "shop,n,amount\n4,1\n4,2,20\n");
+        Assert.Equal("0", await _session.RunAsync("select count(*) from losses where shop = 4"));
+        Assert.Contains((await folder.QueryAsync("from losses")).Warnings!, text => text.Contains("'east/cut.csv'", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task UploadAndCopyInto_WithARowCutInTheMiddle_AreFlagged()
+    {
+        const string Cut = "shop,amount\n1\n2,20\n";
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(shared.Cluster.Lake, "cuts")).FullName, "a.csv"), Cut);
+        await _session.RunAsync("create table cuts (shop int, amount int)", "copy into cuts from 'lake:cuts'");
+        using var body = new ByteArrayContent(Encoding.UTF8.GetBytes($"{Cut}3,30\n"));
+        await shared.Cluster.AnyHost().SendContentAsync(HttpMethod.Put, "datasets/cuts/files/b.csv?wait=1", body);
+        await _session.SendAsync(HttpMethod.Post, "datasets/cuts/complete");
+
+        Assert.Equal("b.csv:flagged lake:cuts/a.csv:flagged", await new DeliveryFolder(shared.Cluster, "cuts").StatesAsync());
+    }
+
+    [Fact]
+    public async Task NotifiedFile_IsListedAsWaiting_UntilItIsLoaded()
+    {
+        var folder = new DeliveryFolder(shared.Cluster, "late");
+        await _session.RunAsync("create table late (shop int, amount int) with (exclude = 'drafts/**')");
+        foreach (var name in (string[])["north/a.csv", "drafts/b.csv"])
+        {
+            await folder.CopyAsync(name, "shop,amount\n1,10\n");
+            await folder.NotifyAsync(name);
+        }
+
+        Assert.Equal("north/a.csv:waiting", await folder.StatesAsync());
+        Assert.Contains("'north/a.csv'", Assert.Single((await folder.QueryAsync("from late")).Warnings!), StringComparison.Ordinal);
+        Assert.Equal("Stale", (await folder.DescribeAsync()).Health);
+
+        await folder.LoadAsync();
+        Assert.Equal("north/a.csv:loaded", await folder.StatesAsync());
+        Assert.Null((await folder.DescribeAsync()).Health);
+    }
+
+    private static byte[] Workbook(Action<IXLCell> setAmount)
+    {
+        using var workbook = new XLWorkbook();
+        var sheet = workbook.AddWorksheet();
+        sheet.Cell("A1").InsertData(new object[][] { ["shop", "n", "amount"], [9, 1, 10], [9, 2] });
+        setAmount(sheet.Cell("C3"));
+        using var bytes = new MemoryStream();
+        workbook.SaveAs(bytes);
+        return bytes.ToArray();
+    }
+}
