@@ -50,7 +50,8 @@ internal static class InformationSchema
     private static string TypeOf(string column) => column switch
     {
         "ordinal_position" or "character_maximum_length" or "numeric_precision" or "numeric_scale" => "INTEGER",
-        "row_count" or "violations" => "BIGINT",
+        "row_count" or "violations" or "lost_values" or "added_in_version" or "removed_in_version" => "BIGINT",
+        "is_current" => "BOOLEAN",
         "delivered_at" => "TIMESTAMPTZ",
         _ => "VARCHAR",
     };

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -6,30 +7,60 @@ namespace Pipeline.Batch;
 /// <summary>The rows of <c>information_schema.files</c> and <c>check_results</c>, for the tables that the user may read.</summary>
 internal sealed class LoadHistory(DatasetCatalog datasets)
 {
-    public const string FileColumns = "table_schema table_name file_name content_hash row_count delivered_at state notes";
+    public const string FileColumns = "table_schema table_name file_name content_hash row_count delivered_at state notes "
+        + "is_current lost_values added_in_version removed_in_version details";
     public const string CheckColumns = "table_schema table_name check_clause action violations";
 
-    /// <summary>One row for each delivered file. If its latest version is not loaded, that one counts.</summary>
+    /// <summary>One row for each version of each delivered file.</summary>
     public Task<IEnumerable<object?[]>> FilesAsync(CancellationToken ct) => SelectAsync(async (summary, table) =>
     {
         var unloaded = summary.HasUnloadedFiles ? (await UnloadedList.ReadAsync(datasets.Store, summary.Name, ct)).Entries.Values : [];
-        var rows = unloaded.Select(entry => (File: entry.ToView(), State: entry.IsWaiting ? "waiting" : "not loaded"))
-            .Select(one => (object?[])[one.File.Path, null, null, one.File.Since, one.State, $"{one.File.Reason} {one.File.Remedy}"]);
+        var rows = unloaded.Select(RowOf);
         if (table is null || !TableRules.IsMaintained(table)) return rows;
-        var defects = FileRecords.DefectsOf(table).ToLookup(one => one.File.Name, one => one.Defect.Explain(table.Dataset, one.File));
-        var loaded = FileRecords.Of(table).Values.Concat(await FileRecords.InFilesAsync(datasets.Store, table, table.Files.Values, ct));
-        return rows.UnionBy(loaded.Select(file => RowOf(file, [.. defects[file.Name]])), row => row[0]);
+        var issues = FileIssue.InLog(table).ToLookup(issue => issue.Path);
+        var missing = unloaded.Where(entry => entry.Cause == UnloadedCause.Missing).Select(entry => entry.Name);
+        var loaded = FileRecords.Of(table).Values.Concat(await FileRecords.InFilesAsync(datasets.Store, table, table.Files.Values, ct))
+            .ExceptBy(missing, file => file.ShownName());
+        return rows.Concat(loaded.Select(file => RowOf(file, issues[file.ShownName()].FirstOrDefault())))
+            .Concat(FileRecords.History(table).Select(RowOf));
     }, ct);
 
     /// <summary>One row for each check of a table's last checked write.</summary>
     public Task<IEnumerable<object?[]>> CheckResultsAsync(CancellationToken ct) => SelectAsync((_, table) => Task.FromResult(
         CheckResult.Of(table?.Metadata).Select(one => (object?[])[one.Check, $"{one.Action}".ToLowerInvariant(), one.Violations])), ct);
 
-    private static object?[] RowOf(FileRecord file, List<string> defects)
+    private static object?[] RowOf(UnloadedEntry entry)
     {
-        var notes = string.Join(' ', defects.Append(file.DescribeGuesses())).Trim();
-        if (file.IsSkipped()) return [file.ShownName(), null, null, file.At, "not loaded", notes];
-        return [file.ShownName(), file.Hash, file.Rows, file.At, defects.Count > 0 ? "flagged" : "loaded", notes.Length > 0 ? notes : null];
+        var (file, state) = (entry.ToView(), entry.IsWaiting ? "waiting" : "not loaded");
+        var details = JsonSerializer.Serialize(new { entry.Cause }, StoredJson.Options);
+        return [file.Path, null, null, file.Since, state, $"{file.Reason} {file.Remedy}", true, null, null, null, details];
+    }
+
+    private static object?[] RowOf(FileRecord file, FileIssue? issue)
+    {
+        var state = issue?.Kind switch { null => "loaded", FileIssueKind.NotLoaded => "not loaded", _ => "flagged" };
+        return RowOf(file, state, $"{issue?.Explanation} {file.DescribeGuesses()}".Trim(), past: null);
+    }
+
+    private static object?[] RowOf(PastRecord past) =>
+        RowOf(past.File, past.IsSuperseded ? "superseded" : "removed", past.File.DescribeGuesses(), past);
+
+    private static object?[] RowOf(FileRecord file, string state, string notes, PastRecord? past)
+    {
+        var hasRows = !file.IsSkipped();
+        return
+        [
+            file.ShownName(), file.Hash, hasRows ? file.Rows : null, file.At, state, notes.Length > 0 ? notes : null,
+            past is null, hasRows ? file.LostValues() : null, file.Version, past?.Version, DetailsOf(file),
+        ];
+    }
+
+    private static string? DetailsOf(FileRecord file)
+    {
+        var formerNames = file.FormerNames?.Select(RowOrigins.AsUploaded);
+        var members = file.Members?.Select(member => new { member.Name, member.Hash, member.Rows });
+        var details = JsonSerializer.Serialize(new { file.Defects, file.Changes, members, formerNames, file.ZippedIn }, StoredJson.Options);
+        return details == "{}" ? null : details;
     }
 
     private async Task<IEnumerable<object?[]>> SelectAsync(

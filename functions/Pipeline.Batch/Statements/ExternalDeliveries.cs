@@ -191,14 +191,12 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     // The rows of a duplicate could not be removed again, so it is not loaded. Of equal files, a copy has the longer name.
     private void StoreUnlessDuplicates(Dictionary<Delivery, FileRecord> files, Dictionary<ObjectInfo, string> bad)
     {
-        var originals = _records.Values.Where(record => record.ContentKey() is not null)
-            .DistinctBy(record => record.ContentKey()).ToDictionary(record => record.ContentKey()!);
+        var originals = new ContentMatcher.Originals();
+        foreach (var record in _records.Values.ExceptBy(files.Values.Select(file => file.Name), file => file.Name)) originals.Add(record);
         foreach (var (delivery, record) in files.OrderBy(file => file.Key.Name.Length))
         {
-            var key = _options.Duplicates == LoadPolicy.Allow ? null : record.ContentKey();
-            var original = key is null || originals.TryAdd(key, record) ? record : originals[key];
-            if (original.Name == record.Name || original.HasWriterOf(record)) Store(record);
-            else bad[delivery.File] = $"It has the same content as '{original.ShownName()}'.";
+            if (_options.Duplicates == LoadPolicy.Allow || originals.Add(record) is not { } original) Store(record);
+            else bad[delivery.File] = $"It has the same content as '{original}'.";
         }
     }
 

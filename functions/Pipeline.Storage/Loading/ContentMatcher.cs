@@ -1,40 +1,189 @@
 namespace Pipeline.Storage;
 
-/// <summary>Recognises files by their content among the <see cref="FileRecord"/>s of a table, wherever they are delivered.</summary>
+/// <summary>Recognises moves, duplicates and corrections among the <see cref="FileRecord"/>s of a table, for every route of a file.</summary>
+/// <remarks>Two files have the same content if their bytes are equal after decompression, apart from the line ends of text.</remarks>
 /// <param name="table">The table.</param>
-/// <param name="isGone">Whether a loaded file is no longer where it was delivered.</param>
+/// <param name="isGone">Whether a loaded file is no longer where it was last seen.</param>
 internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<bool>> isGone)
 {
     private readonly IReadOnlyDictionary<string, FileRecord> _records = FileRecords.Of(table);
+    private readonly bool _allowsDuplicates = LoadOptions.Of(table).Duplicates == LoadPolicy.Allow;
 
     /// <summary>Whether a file has the hash that was loaded under its name.</summary>
     public static bool HasSameHash(DeltaSnapshot table, Delivery file) =>
         file.Hash is not null && FileRecords.Of(table).GetValueOrDefault(file.Name)?.Hash == file.Hash;
 
+    /// <summary>The archived files that some deliveries correct, as they have other content under the archived files' former names.</summary>
+    public static List<FileRecord> FindCorrected(DeltaSnapshot table, IEnumerable<Delivery> files)
+    {
+        var records = FileRecords.Of(table);
+        var moved = ByFormerName(records.Values);
+        return
+        [
+            .. from file in files
+            where !records.ContainsKey(file.Name)
+            from old in moved[file.Name]
+            where ArchiveNames.IsArchiveOf(old.Name, file.Name) && !KeysOf(old).Intersect(KeysOf(file)).Any()
+            select old,
+        ];
+    }
+
+    /// <summary>Flags the files whose rows count twice, and clears the flags that no longer apply.</summary>
+    /// <param name="files">All current files. Of those with equal content, the first one is the original.</param>
+    /// <param name="superseded">The versions whose place others have taken.</param>
+    public static List<FileRecord> FlagDoubles(List<FileRecord> files, IEnumerable<FileRecord> superseded)
+    {
+        var originals = new Originals();
+        var versions = new Versions(files, superseded);
+        return files.ConvertAll(file =>
+        {
+            var defects = (file.Defects ?? []).Where(one => one.Kind is not (FileDefectKind.Duplicate or FileDefectKind.OtherVersion)).ToList();
+            if (originals.Add(file) is { } original) defects.Add(new FileDefect(FileDefectKind.Duplicate, original));
+            else if (versions.OtherOf(file) is { } other) defects.Add(new FileDefect(FileDefectKind.OtherVersion, other.ShownName()));
+            return defects.SequenceEqual(file.Defects ?? []) ? file : file with { Defects = defects.Count > 0 ? defects : null };
+        });
+    }
+
     /// <summary>The files with a new name and the content of one that is gone, by former name.</summary>
     public async Task<Dictionary<string, Delivery>> FindMovesAsync(IEnumerable<Delivery> files, CancellationToken ct)
     {
         var moves = new Dictionary<string, Delivery>();
-        if (LoadOptions.Of(table).Duplicates == LoadPolicy.Allow) return moves;
-        var byContent = _records.Values
-            .SelectMany(record => new[] { record.Hash, record.ChangedHash }, (record, hash) => record with { Hash = hash })
-            .ToLookup(version => version.ContentKey(), version => _records[version.Name]);
-        var pairs = files.Where(file => file.Hash is not null && _records.GetValueOrDefault(file.Name)?.IsSkipped() != false)
-            .SelectMany(file => byContent[FileRecord.ContentKeyOf(file.Name, file.Hash!)], (file, old) => (New: file, Old: old)).ToList();
-        var candidates = pairs.Select(pair => pair.Old).Distinct().ToList();
-        var areGone = await Concurrent.SelectAsync(candidates, isGone, ct);
-        var gone = candidates.Where((_, i) => areGone[i]).ToHashSet();
+        if (_allowsDuplicates) return moves;
+        var byContent = ByContent(_records.Values);
+        var pairs = files.Where(IsNew)
+            .SelectMany(file => KeysOf(file).SelectMany(key => byContent[key]), (file, old) => (New: file, Old: old)).ToList();
+        var gone = await FindGoneAsync(pairs.Select(pair => pair.Old), ct);
         var moved = new HashSet<string>();
         foreach (var (file, old) in pairs.Where(pair => gone.Contains(pair.Old)))
         {
-            var isInPlace = table.Files.ContainsKey((DeltaPath.FromObject(table.Dataset, $"{table.Dataset}/{old.Name}"), null));
-            if ((file.IsParquet || !isInPlace) && !moves.ContainsKey(old.Name) && moved.Add(file.Name)) moves[old.Name] = file;
+            if ((file.IsParquet || !IsDataFile(old)) && !moves.ContainsKey(old.Name) && moved.Add(file.Name)) moves[old.Name] = file;
         }
 
         return moves;
     }
 
     /// <summary>The records of moved files under their new names.</summary>
-    public IEnumerable<FileRecord> RecordsOf(Dictionary<string, Delivery> moves) => moves.Select(move =>
-        _records[move.Key] with { Name = move.Value.Name, Notes = $"Moved from '{_records[move.Key].ShownName()}'." });
+    public IEnumerable<FileRecord> RecordsOf(Dictionary<string, Delivery> moves) => moves.Select(move => _records[move.Key].MovedTo(move.Value));
+
+    /// <summary>The records, with their zip, of loaded files that were packed into a zip that has nothing new; null for another file.</summary>
+    public async Task<List<FileRecord>?> FindPackedAsync(Delivery zip, CancellationToken ct)
+    {
+        if (_allowsDuplicates || zip.Findings.Members is null || !IsNew(zip)) return null;
+        var place = RowOrigins.AsUploaded(zip.Name);
+        var byContent = ByContent(_records.Values.Where(record => !IsDataFile(record)));
+        var outdated = FileRecords.Superseded(table).SelectMany(KeysOf).ToHashSet();
+        var members = zip.Findings.Members.Where(member => member.Rows > 0).Select(member => KeysOf(zip.Name, member)).ToList();
+        var gone = await FindGoneAsync(members.SelectMany(keys => keys).SelectMany(key => byContent[key]), ct);
+        var packed = new HashSet<FileRecord>();
+        foreach (var keys in members)
+        {
+            var same = keys.SelectMany(key => byContent[key]).Except(packed).FirstOrDefault(old => old.ZippedIn == place || gone.Contains(old));
+            if (same is not null) packed.Add(same);
+            else if (!keys.Exists(outdated.Contains)) return null;
+        }
+
+        return packed.Count == 0 ? null : [.. packed.Select(record => record with { ZippedIn = place })];
+    }
+
+    /// <summary>The files that are the archived copy of a version which a correction has replaced, or is replacing in this delivery.</summary>
+    public List<Delivery> FindOutdated(IReadOnlyList<Delivery> files)
+    {
+        if (_allowsDuplicates) return [];
+        var names = _records.Values.SelectMany(record => record.AllNames()).ToHashSet();
+        var replacing = files.Where(file => !IsNew(file) && !HasSameHash(table, file)).Select(file => _records.GetValueOrDefault(file.Name));
+        var outdated = ByContent(FileRecords.Superseded(table).Where(old => old.AllNames().Any(names.Contains)).Concat(replacing.OfType<FileRecord>()));
+        return [.. files.Where(file => !names.Contains(file.Name) && KeysOf(file).SelectMany(key => outdated[key]).Any(old => Archives(file, old)))];
+
+        static bool Archives(Delivery file, FileRecord old) => old.AllNames().Any(name => ArchiveNames.IsArchiveOf(file.Name, name));
+    }
+
+    private static ILookup<string, FileRecord> ByFormerName(IEnumerable<FileRecord> files) =>
+        files.SelectMany(file => file.FormerNames ?? [], (file, name) => (file, name)).ToLookup(one => one.name, one => one.file);
+
+    private static ILookup<string, FileRecord> ByContent(IEnumerable<FileRecord> files) => files
+        .SelectMany(file => file.Rows == 0 ? [] : KeysOf(file.Name, file.Hash, file.TextHash, file.ChangedHash), (file, key) => (file, key))
+        .ToLookup(one => one.key, one => one.file);
+
+    private static List<string> KeysOf(FileRecord file) => file.Rows == 0 ? [] : KeysOf(file.Name, file.Hash, file.TextHash);
+
+    private static List<string> KeysOf(Delivery file) => KeysOf(file.Name, file.Hash, file.Findings.TextHash);
+
+    private static List<string> KeysOf(string zip, ZipMember member) => KeysOf(zip, member.Hash, member.TextHash);
+
+    private static List<string> KeysOf(string name, params string?[] hashes) =>
+        [.. hashes.OfType<string>().Select(hash => FileRecord.ContentKeyOf(name, hash))];
+
+    private bool IsNew(Delivery file) => _records.GetValueOrDefault(file.Name)?.IsSkipped() != false;
+
+    // Whether the delivered blob itself is one of the table's files.
+    private bool IsDataFile(FileRecord file) =>
+        table.Files.ContainsKey((DeltaPath.FromObject(table.Dataset, $"{table.Dataset}/{file.Name}"), null));
+
+    private async Task<HashSet<FileRecord>> FindGoneAsync(IEnumerable<FileRecord> files, CancellationToken ct)
+    {
+        var candidates = files.Distinct().ToList();
+        var areGone = await Concurrent.SelectAsync(candidates, isGone, ct);
+        return [.. candidates.Where((_, i) => areGone[i])];
+    }
+
+    /// <summary>The first file, or member of a zip, with each content.</summary>
+    internal sealed class Originals
+    {
+        private readonly Dictionary<string, string> _paths = [];
+
+        /// <summary>Adds a file, and returns the path of an earlier one whose rows it repeats; null if there is none.</summary>
+        public string? Add(FileRecord file)
+        {
+            var original = Add(file.ShownName(), KeysOf(file));
+            foreach (var member in (file.Members ?? []).Where(member => member.Rows > 0))
+            {
+                var ofMember = Add($"{file.ShownName()}/{member.Name}", KeysOf(file.Name, member));
+                original ??= ofMember;
+            }
+
+            return original;
+        }
+
+        // Numbered parts of one run of Spark or of an exporter may be equal. A copy of one part is no other part.
+        private static bool AreOfOneRun(string path, string otherPath)
+        {
+            var (own, other) = (Path.GetFileName(path), Path.GetFileName(otherPath));
+            return own != other && DeltaPath.UuidOf(own) is { } run && run == DeltaPath.UuidOf(other) && WithoutDigits(own) == WithoutDigits(other);
+
+            static string WithoutDigits(string name) => string.Concat(name.Where(character => !char.IsAsciiDigit(character)));
+        }
+
+        private string? Add(string path, List<string> keys)
+        {
+            var original = keys.Select(_paths.GetValueOrDefault).FirstOrDefault(other => other is not null && !AreOfOneRun(path, other));
+            foreach (var key in keys) _paths.TryAdd(key, path);
+            return original;
+        }
+    }
+
+    // Finds the current files that seem to be two versions of one delivery. With COPY INTO, the user has decided on each change.
+    private sealed class Versions(List<FileRecord> files, IEnumerable<FileRecord> superseded)
+    {
+        private readonly ILookup<string, FileRecord> _byFormerName = ByFormerName(files);
+        private readonly ILookup<string, FileRecord> _byName = files.ToLookup(file => file.Name);
+        private readonly ILookup<string, FileRecord> _superseded = ByContent(superseded);
+
+        public FileRecord? OtherOf(FileRecord file) => file.Bytes > 0 ? null : ArchivedBefore(file) ?? CorrectionOf(file);
+
+        // A file has come under the former name of an archived one.
+        private FileRecord? ArchivedBefore(FileRecord file) => (
+            from name in file.AllNames()
+            from other in _byFormerName[name]
+            where other.Name != file.Name && other.At <= file.At && ArchiveNames.MayBeArchiveOf(other.Name, name)
+            select other).FirstOrDefault();
+
+        // A file is the archived copy of a version that was corrected.
+        private FileRecord? CorrectionOf(FileRecord file) => (
+            from old in KeysOf(file).SelectMany(key => _superseded[key])
+            where !old.AllNames().Intersect(file.AllNames()).Any()
+            from name in old.AllNames()
+            where ArchiveNames.MayBeArchiveOf(file.Name, name)
+            from correction in _byName[name].Concat(_byFormerName[name])
+            select correction).FirstOrDefault();
+    }
 }

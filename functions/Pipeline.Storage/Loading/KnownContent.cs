@@ -1,7 +1,7 @@
 namespace Pipeline.Storage;
 
 /// <summary>
-/// Recognises copied blobs whose rows a table has already: those with new metadata, and those that were moved or compressed. One commit
+/// Recognises copied blobs whose rows a table has already: those with new metadata, and those that were moved or zipped. One commit
 /// without a change of rows records them, so that what SQL has done to their rows stays.
 /// </summary>
 internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables, string dataset)
@@ -12,22 +12,33 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
     /// <exception cref="IncompatibleColumnsException">Whether one has new content cannot be told.</exception>
     public async Task<List<Delivery>> SettleAsync(IReadOnlyList<Delivery> deliveries, CancellationToken ct)
     {
+        if (await tables.FindLogAsync(dataset, ct) is not { } seen || (await MatchAsync(seen, deliveries, ct)).Files.Count == 0) return [];
         var known = new List<Delivery>();
-        if (await tables.FindLogAsync(dataset, ct) is not { } seen || !await HasKnownAsync(seen)) return known;
         await tables.CommitAsync(dataset, async table =>
         {
             known = [];
             if (table is null) return null;
-            var moves = await FindMovesAsync(table, deliveries, ct);
-            var touched = deliveries.Where(file => IsUnchanged(table, file)).ToList();
-            known = [.. touched, .. moves.Values];
-            return await ChangeAsync(table, touched, moves, ct) is not { Added: [], Discarded: [], Transactions: [] } and var change
-                ? change : null;
+            var matches = await MatchAsync(table, deliveries, ct);
+            known = matches.Files;
+            return await ChangeAsync(table, matches, ct) is not { Added: [], Discarded: [], Transactions: [] } and var change ? change : null;
         }, ct);
         return known;
+    }
 
-        async Task<bool> HasKnownAsync(DeltaSnapshot table) =>
-            deliveries.Any(file => IsUnchanged(table, file)) || (await FindMovesAsync(table, deliveries, ct)).Count > 0;
+    private async Task<Matches> MatchAsync(DeltaSnapshot table, IReadOnlyList<Delivery> deliveries, CancellationToken ct)
+    {
+        var matcher = MatcherOf(table, ct);
+        var moves = await FindMovesAsync(table, deliveries, ct);
+        var unchanged = deliveries.Where(file => IsUnchanged(table, file)).Union(matcher.FindOutdated(deliveries)).Except(moves.Values).ToList();
+        var zips = new Dictionary<Delivery, List<FileRecord>>();
+        foreach (var zip in deliveries.Except([.. unchanged, .. moves.Values]))
+        {
+            // A file is in one place only, so a further copy of it is a duplicate.
+            var taken = moves.Keys.Concat(zips.Values.SelectMany(records => records).Select(record => record.Name));
+            if (await matcher.FindPackedAsync(zip, ct) is { } packed && !packed.IntersectBy(taken, record => record.Name).Any()) zips[zip] = packed;
+        }
+
+        return new Matches(unchanged, moves, zips);
     }
 
     // A file is also gone if a pseudonymised table has loaded it, or if Spark has overwritten it, perhaps with equal rows.
@@ -40,7 +51,7 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
     }
 
     private ContentMatcher MatcherOf(DeltaSnapshot table, CancellationToken ct) =>
-        new(table, async old => await Store.FindAsync(DatasetFolders.Container, $"{dataset}/{old.ShownName()}", ct) is null);
+        new(table, async old => await Store.FindAsync(DatasetFolders.Container, $"{dataset}/{old.ZippedIn ?? old.ShownName()}", ct) is null);
 
     private DeltaAdd Describe(Delivery file) => DeltaFiles.Describe(dataset, file.File);
 
@@ -59,9 +70,9 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
             + "rewritten since it was loaded. If only its metadata has changed, delete it. If it is a correction, upload it.");
     }
 
-    private async Task<TableChange> ChangeAsync(
-        DeltaSnapshot table, List<Delivery> touched, Dictionary<string, Delivery> moves, CancellationToken ct)
+    private async Task<TableChange> ChangeAsync(DeltaSnapshot table, Matches matches, CancellationToken ct)
     {
+        var (touched, moves, zips) = matches;
         List<DeltaAdd> added = [], removed = [], discarded = [];
         var renames = moves.ToDictionary(move => move.Key, move => move.Value.Name);
         foreach (var (name, file) in moves.Concat(touched.ToDictionary(file => file.Name)).Where(pair => pair.Value.IsParquet))
@@ -79,7 +90,7 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
         }
 
         var rewritten = await UploadOrigin.RenameAsync(Store, tables.Rewriter, table, renames, ct);
-        var records = MatcherOf(table, ct).RecordsOf(moves);
+        var records = MatcherOf(table, ct).RecordsOf(moves).Concat(zips.Values.SelectMany(packed => packed));
         return new TableChange("OPTIMIZE")
         {
             DataChange = false,
@@ -88,5 +99,13 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
             Discarded = discarded,
             Transactions = FileRecords.ReplaceAll(table, FileRecords.After(table, moves.Keys, [.. records])),
         };
+    }
+
+    /// <param name="Unchanged">The files that were loaded as they are, or that a correction has superseded.</param>
+    /// <param name="Moves">The moved files, by former name.</param>
+    /// <param name="Zips">The zips of loaded files, each with the new records of those files.</param>
+    private sealed record Matches(List<Delivery> Unchanged, Dictionary<string, Delivery> Moves, Dictionary<Delivery, List<FileRecord>> Zips)
+    {
+        public List<Delivery> Files => [.. Unchanged, .. Moves.Values, .. Zips.Keys];
     }
 }

@@ -101,6 +101,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
 
             var committed = isCommitted[true].Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
             var names = added.Select(UploadOrigin.NameOf).OfType<string>().Concat(emptyFiles ?? []).Concat(Overwrite.Names).ToHashSet();
+            if (!replace) names.UnionWith(FindCorrected(table, Copies.Values.Concat(uploads.Values).IntersectBy(names, one => one.Name)));
             var (removed, rest) = replace
                 ? ([.. table.Files.Values.Where(file => !committed.Contains(UploadOrigin.NameOf(file) ?? ""))], [])
                 : await UploadOrigin.RemoveAsync(store, tables.Rewriter, table, names, ct, Overwrite.Files);
@@ -161,6 +162,14 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         }
     }
 
+    private static List<string> FindCorrected(DeltaSnapshot table, IEnumerable<Delivery> files)
+    {
+        var archived = ContentMatcher.FindCorrected(table, files);
+        if (archived.Find(file => file.IsUntracked) is not { } untracked) return archived.ConvertAll(file => file.Name);
+        throw new IncompatibleColumnsException($"'{untracked.ShownName()}' was loaded before a query rewrote '{table.Dataset}', so a correction "
+            + $"cannot replace its rows. Remove them with DELETE FROM {SqlText.Name(table.Dataset)} WHERE …, and deliver the file under a new name.");
+    }
+
     // Parquet has no INTERVAL and the like. A converted file says what its columns were.
     private static List<ColumnSchema> WithOriginalTypes(IReadOnlyList<ColumnSchema> columns, IReadOnlyList<DatasetFile> files)
     {
@@ -186,7 +195,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     }
 
     private static IEnumerable<string> DescribeDuplicates(DeltaSnapshot table, IReadOnlyDictionary<string, Delivery> uploads) =>
-        FileRecords.DefectsOf(table).Where(one => one.Defect.Kind == FileDefectKind.Duplicate && uploads.ContainsKey(one.File.Name))
+        FileRecords.DefectsOf(table).Where(one => uploads.ContainsKey(one.File.Name))
+            .Where(one => one.Defect.Kind is FileDefectKind.Duplicate or FileDefectKind.OtherVersion)
             .Take(MaxDuplicateWarnings).Select(one => $"'{one.File.ShownName()}': {one.Defect.Explain(table.Dataset, one.File)}");
 
     private static List<string> SchemaChanges(DeltaSnapshot before, DeltaSnapshot after)

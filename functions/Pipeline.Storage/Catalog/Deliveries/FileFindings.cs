@@ -60,8 +60,13 @@ internal sealed record FileFindings(string? Hash)
     }
 
     /// <summary>These findings with those of the file's reader.</summary>
-    public FileFindings With(ReadReport report) =>
-        this with { Warnings = report.Notes, Defects = report.Defects, Changes = report.ChangedCells };
+    public FileFindings With(ReadReport report) => this with
+    {
+        Warnings = report.Notes,
+        Defects = report.Defects,
+        Changes = report.ChangedCells,
+        Members = Members?.Zip(report.MemberRows, (member, rows) => member with { Rows = rows }).ToList(),
+    };
 
     /// <summary>The findings for a pseudonymised table, which stores no plain hash and no name of a zip's member.</summary>
     public FileFindings WithKeyedHash(string keyedHash) => this with { Hash = keyedHash, TextHash = null, Members = null };
@@ -96,4 +101,8 @@ internal sealed record FileFindings(string? Hash)
 /// <param name="Name">Its path in the zip.</param>
 /// <param name="Hash">The <see cref="ContentHash"/> of its bytes.</param>
 /// <param name="TextHash">See <see cref="FileRecord.TextHash"/>.</param>
-internal sealed record ZipMember(string Name, string Hash, string? TextHash = null);
+internal sealed record ZipMember(string Name, string Hash, string? TextHash = null)
+{
+    /// <summary>The rows that it had; 0 if it was only hashed.</summary>
+    public long Rows { get; init; }
+}

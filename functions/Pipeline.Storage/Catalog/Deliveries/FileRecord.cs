@@ -8,6 +8,9 @@ internal enum FileDefectKind
 {
     MissingColumns,
     Duplicate,
+
+    /// <summary>The table also has the rows of what seems to be an earlier or a later version of the file.</summary>
+    OtherVersion,
     TruncatedRow,
     ShortRows,
     ErrorCells,
@@ -23,7 +26,7 @@ internal enum FileDefectKind
 
 /// <summary>A reason to doubt the rows of a loaded file.</summary>
 /// <param name="Kind">Its kind.</param>
-/// <param name="Subject">The missing columns, or the file with the same content; otherwise empty.</param>
+/// <param name="Subject">The missing columns, or the file that is counted as well; otherwise empty.</param>
 internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
 {
     /// <summary>The number of values that are null although the file should have had them; 0 if none are, or before version 1.6.</summary>
@@ -39,7 +42,7 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
     {
         FileDefectKind.MissingColumns or FileDefectKind.TruncatedRow or FileDefectKind.ShortRows or FileDefectKind.ErrorCells
             or FileDefectKind.UnsavedFormulas => options.MissingColumns == LoadPolicy.Allow,
-        FileDefectKind.Duplicate => options.Duplicates == LoadPolicy.Allow,
+        FileDefectKind.Duplicate or FileDefectKind.OtherVersion => options.Duplicates == LoadPolicy.Allow,
         _ => false,
     };
 
@@ -52,6 +55,8 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
             + $"'pipeline datasets restore' and load again, or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.Duplicate => $"It has the same content as '{Subject}'. Remove it with 'pipeline datasets delete {dataset} --file', "
             + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
+        FileDefectKind.OtherVersion => $"It and '{Subject}' seem to be two versions of one file, and both are counted. Remove the outdated "
+            + $"one with 'pipeline datasets delete {dataset} --file'. If both count, move the archived one back under a new name.",
         FileDefectKind.TruncatedRow => $"{DescribeAsRead()} Deliver the whole file.",
         FileDefectKind.Subtotals => $"{DescribeAsRead()} Deliver it without them.",
         FileDefectKind.Skipped => "COPY INTO has skipped it, and its job says why. Correct or remove it, and load again.",
@@ -63,7 +68,7 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
     private string DescribeAsRead() => new ReadDefect(Enum.Parse<ReadDefectKind>($"{Kind}"), LostValues).Describe();
 }
 
-/// <summary>What a table's log says of a file that was loaded.</summary>
+/// <summary>One version of a delivered file, as its table's log has it.</summary>
 /// <param name="Name">Its path in the table's folder, as <see cref="UploadOrigin"/> has it, or behind its connection.</param>
 /// <param name="Rows">The rows that it had.</param>
 /// <param name="At">When it was loaded.</param>
@@ -71,6 +76,7 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 {
     private const int MaxNotesLength = 200;
     private const int MaxChanges = 20;
+    private const int MaxFormerNames = 8;
 
     /// <summary>Its <see cref="ContentHash"/>; null if it is known by name only.</summary>
     public string? Hash { get; init; }
@@ -80,6 +86,15 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     /// <summary>The files of a zip that has several; otherwise null.</summary>
     public IReadOnlyList<ZipMember>? Members { get; init; }
+
+    /// <summary>The names that the file had before it was moved, the first one first; null if it has not moved.</summary>
+    public IReadOnlyList<string>? FormerNames { get; init; }
+
+    /// <summary>The zip in the table's folder that has the file now; null if the file was not packed after its load.</summary>
+    public string? ZippedIn { get; init; }
+
+    /// <summary>The table's version that added the file; null before version 1.6, and if a transaction had yet to number it.</summary>
+    public long? Version { get; init; }
 
     /// <summary>The hash of other content under its name, which COPY INTO has not loaded; otherwise null.</summary>
     public string? ChangedHash { get; init; }
@@ -130,7 +145,29 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     }
 
     /// <summary>All that was guessed or changed, in words; empty if nothing was.</summary>
-    public string DescribeGuesses() => $"{Notes} {FirstSentences(ReadReport.Describe(Changes ?? []))}".Trim();
+    public string DescribeGuesses()
+    {
+        string?[] sentences =
+        [
+            Notes,
+            FirstSentences(ReadReport.Describe(Changes ?? [])),
+            FormerNames is [.., var former] ? $"Moved from '{RowOrigins.AsUploaded(former)}'." : null,
+            ZippedIn is null ? null : $"Packed into '{ZippedIn}'.",
+        ];
+        return string.Join(' ', sentences.Where(sentence => sentence is { Length: > 0 }));
+    }
+
+    /// <summary>The file's former names, and its name.</summary>
+    public IEnumerable<string> AllNames() => (FormerNames ?? []).Append(Name);
+
+    /// <summary>The record after the file has moved. Its line ends may have changed on the way.</summary>
+    public FileRecord MovedTo(Delivery file)
+    {
+        var names = AllNames().Except([file.Name]).ToList();
+        if (names.Count > MaxFormerNames) names.RemoveAt(1);
+        var moved = this with { Name = file.Name, FormerNames = names, ZippedIn = null };
+        return file.Hash == ChangedHash ? moved : moved with { Hash = file.Hash, TextHash = file.Findings.TextHash };
+    }
 
     /// <summary>The number of values that are null although the file should have had them.</summary>
     public long LostValues() => Defects?.Sum(defect => defect.LostValues) ?? 0;
@@ -140,16 +177,6 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     /// <summary>Equal for files with equal rows, of which partition folders are a part; null if that is unknown.</summary>
     public string? ContentKey() => Hash is null || Rows == 0 ? null : ContentKeyOf(Name, Hash);
-
-    /// <summary>Whether both are numbered parts of one run of Spark or of an exporter, which may be equal. A copy of one is not.</summary>
-    public bool HasWriterOf(FileRecord other)
-    {
-        var (own, others) = (Path.GetFileName(Name), Path.GetFileName(other.Name));
-        return own != others && DeltaPath.UuidOf(own) is { } run && run == DeltaPath.UuidOf(others)
-            && WithoutDigits(own) == WithoutDigits(others);
-
-        static string WithoutDigits(string name) => string.Concat(name.Where(character => !char.IsAsciiDigit(character)));
-    }
 
     /// <summary>The record for a pseudonymised table. It has no notes, as they may quote values.</summary>
     public FileRecord WithKeyedHash(PseudonymRing ring) =>

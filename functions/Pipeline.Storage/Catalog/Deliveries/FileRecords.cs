@@ -1,34 +1,34 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 
 namespace Pipeline.Storage;
 
-/// <summary>Reads and changes the <see cref="FileRecord"/>s of a table.</summary>
+/// <summary>A table's ledger: a <see cref="FileRecord"/> for each file that counts, and a <see cref="PastRecord"/> for each that did.</summary>
 /// <remarks>
 /// A record is the id of a Delta application transaction: the only state per key that commits with the rows, and that every engine's
-/// checkpoint retains. A negative version removes it.
+/// checkpoint retains. A negative version removes the record. A writer states the current records, and the history follows from that.
 /// </remarks>
 internal static class FileRecords
 {
     /// <summary>Beyond this, the oldest records without a defect go, because each snapshot holds them all in memory.</summary>
     public const int MaxRecords = 50_000;
 
-    private const string Prefix = DeltaTransaction.DeliveryPrefix;
+    /// <summary>The limit of past records, of which the oldest go.</summary>
+    public const int MaxPastRecords = 10_000;
 
-    private static readonly ConditionalWeakTable<DeltaTransaction, FileRecord?> s_parsed = [];
     private static readonly ConditionalWeakTable<DeltaSnapshot, Dictionary<string, FileRecord>> s_byName = [];
 
-    private static readonly JsonSerializerOptions s_json = new(JsonSerializerDefaults.Web)
-    {
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
-    };
+    public static bool IsRecord(string appId) => StoredRecords.IsRecord(appId);
 
-    public static bool IsRecord(string appId) => appId.StartsWith(Prefix, StringComparison.Ordinal);
+    /// <summary>The current records by name.</summary>
+    public static IReadOnlyDictionary<string, FileRecord> Of(DeltaSnapshot? table) => table is null ? [] :
+        s_byName.GetValue(table, _ => StoredRecords.Read(table).OfType<FileRecord>().DistinctBy(NameOf).ToDictionary(NameOf));
 
-    /// <summary>The records by name.</summary>
-    public static IReadOnlyDictionary<string, FileRecord> Of(DeltaSnapshot? table) => table is null ? []
-        : s_byName.GetValue(table, _ => Stored(table).Select(Parse).OfType<FileRecord>().DistinctBy(one => one.Name).ToDictionary(NameOf));
+    /// <summary>The versions that no longer count.</summary>
+    public static IEnumerable<PastRecord> History(DeltaSnapshot? table) => StoredRecords.Read(table).OfType<PastRecord>();
+
+    /// <summary>The versions whose place another version has taken.</summary>
+    public static IEnumerable<FileRecord> Superseded(DeltaSnapshot? table) =>
+        History(table).Where(past => past.IsSuperseded).Select(past => past.File);
 
     /// <summary>The defects that a table's options do not allow.</summary>
     public static IEnumerable<(FileRecord File, FileDefect Defect)> DefectsOf(DeltaSnapshot table)
@@ -42,36 +42,41 @@ internal static class FileRecords
                select (file, defect);
     }
 
-    /// <summary>The records after some are removed and others stored. Each but the first with some content is a duplicate.</summary>
+    /// <summary>The current records after some are removed and others stored, with a flag on each file whose rows count twice.</summary>
     public static List<FileRecord> After(DeltaSnapshot? table, IEnumerable<string> removed, IEnumerable<FileRecord> stored)
     {
-        var retained = Of(table).Values.ExceptBy(removed.Concat(stored.Select(NameOf)), NameOf).OrderBy(file => file.At);
-        var originals = new Dictionary<string, FileRecord>();
-        var all = retained.Concat(stored.OrderBy(file => file.Name.Length)).Select(MarkDuplicate).ToList();
-        return all.Count <= MaxRecords ? all : [.. all.OrderBy(file => file.Defects is not null).TakeLast(MaxRecords)];
-
-        FileRecord MarkDuplicate(FileRecord file)
-        {
-            var defects = (file.Defects ?? []).Where(defect => defect.Kind != FileDefectKind.Duplicate).ToList();
-            if (file.ContentKey() is { } key && !originals.TryAdd(key, file) && !file.HasWriterOf(originals[key]))
-                defects.Add(new FileDefect(FileDefectKind.Duplicate, originals[key].ShownName()));
-            return defects.SequenceEqual(file.Defects ?? []) ? file : file with { Defects = defects.Count > 0 ? defects : null };
-        }
+        var added = stored.OrderBy(file => file.Name.Length).ToList();
+        var retained = Of(table).Values.ExceptBy(removed.Concat(added.Select(NameOf)), NameOf).OrderBy(file => file.At);
+        var replaced = added.Select(file => Of(table).GetValueOrDefault(file.Name)).OfType<FileRecord>();
+        return ContentMatcher.FlagDoubles([.. retained, .. added], Superseded(table).Concat(replaced));
     }
 
-    /// <summary>The actions after which a table has exactly these records.</summary>
+    /// <summary>The actions after which exactly these records are current. The versions that they leave out become history.</summary>
     public static List<DeltaTransaction> ReplaceAll(DeltaSnapshot? table, IEnumerable<FileRecord> records)
     {
-        var added = records.ToHashSet();
-        var removed =
-            Stored(table).Where(stored => Parse(stored) is not { } known || !added.Remove(known)).Select(one => one.AppId).ToList();
-        var ids = added.Select(record => Prefix + JsonSerializer.Serialize(record, s_json)).ToList();
-        return
-        [
-            .. removed.Except(ids).Select(id => new DeltaTransaction { AppId = id, Version = -1 }),
-            .. ids.Except(removed).Select(id => new DeltaTransaction { AppId = id, Version = 1 }),
-        ];
+        // The statements of a transaction have provisional versions.
+        long? version = table is { IsStaged: true } ? null : (table?.Version ?? -1) + 1;
+        var ended = Of(table).ToDictionary();
+        var current = new List<FileRecord>();
+        var newNames = new HashSet<string>();
+        foreach (var record in records)
+        {
+            var earlier = record.AllNames().Select(ended.GetValueOrDefault).LastOrDefault(old => IsSameVersion(old, record));
+            if (earlier is not null) ended.Remove(earlier.Name);
+            else newNames.Add(record.Name);
+            current.Add(earlier is null ? record with { Version = version } : record);
+        }
+
+        var past = ended.Values.Select(old => new PastRecord(old, old.AllNames().Any(newNames.Contains), version));
+        return StoredRecords.Replace(
+            table,
+            current.OrderBy(file => file.Defects is not null).TakeLast(MaxRecords),
+            History(table).OrderBy(old => old.File.At).Concat(past).TakeLast(MaxPastRecords));
     }
+
+    /// <summary>The actions that change each record, also in the history, without ending any version.</summary>
+    public static List<DeltaTransaction> Rewrite(DeltaSnapshot table, Func<FileRecord, FileRecord> change) => StoredRecords.Replace(
+        table, Of(table).Values.Select(change), History(table).Select(past => past with { File = change(past.File) }));
 
     /// <summary>The actions that remove the records of some files.</summary>
     public static List<DeltaTransaction> Remove(DeltaSnapshot table, IEnumerable<string> names) =>
@@ -118,31 +123,33 @@ internal static class FileRecords
         return loaded.Where(file => file.Hash is null).DistinctBy(NameOf).ToDictionary(NameOf);
     }
 
-    /// <summary>The files of a table's own folder that have no rows in it any more, and one of some values in their name.</summary>
-    public static async Task<List<string>> OrphansNamingAsync(
+    /// <summary>The actions that remove some values from the ledger. Only a file that still has rows keeps a name with one of them.</summary>
+    public static async Task<List<DeltaTransaction>> EraseAsync(
         IObjectStore store, DeltaSnapshot table, IReadOnlyList<string> values, CancellationToken ct)
     {
-        var named = Of(table).Values.Where(file => file is { Bytes: 0, IsUntracked: false } && !file.IsSkipped()).Select(NameOf)
-            .Where(name => values.Any(value => Uri.UnescapeDataString(name).Contains(value, StringComparison.OrdinalIgnoreCase))).ToList();
-        return named.Count == 0 ? named : [.. named.Except((await InFilesAsync(store, table, table.Files.Values, ct)).Select(NameOf))];
+        var orphans = Of(table).Values.Where(file => file is { Bytes: 0, IsUntracked: false } && !file.IsSkipped()).Select(NameOf)
+            .Where(HasValue).ToHashSet();
+        if (orphans.Count > 0) orphans.ExceptWith((await InFilesAsync(store, table, table.Files.Values, ct)).Select(NameOf));
+        IEnumerable<FileRecord> current = orphans.Count > 0 ? After(table, orphans, []) : Of(table).Values;
+        var history = History(table).Where(past => !NamesIn(past.File).Any(HasValue));
+        return StoredRecords.Replace(table, current.Select(WithoutOtherNames), history);
+
+        bool HasValue(string name) => values.Any(value => Uri.UnescapeDataString(name).Contains(value, StringComparison.OrdinalIgnoreCase));
+
+        FileRecord WithoutOtherNames(FileRecord file) => HasValue(file.Name) || !NamesIn(file).Any(HasValue) ? file : file with
+        {
+            FormerNames = file.FormerNames?.Where(name => !HasValue(name)).ToList() is [_, ..] kept ? kept : null,
+            Members = file.Members?.Select(member => HasValue(member.Name) ? member with { Name = "" } : member).ToList(),
+            Notes = file.Members is not null && HasValue(file.Notes ?? "") ? null : file.Notes,
+        };
+
+        static IEnumerable<string> NamesIn(FileRecord file) => file.AllNames().Append(file.ZippedIn ?? "")
+            .Concat(file.Members?.Select(member => member.Name) ?? []).Concat(file.Defects?.Select(defect => defect.Subject) ?? []);
     }
 
+    // A move, a hash that is added later and a change of flags leave the time of the delivery.
+    private static bool IsSameVersion(FileRecord? old, FileRecord record) => old is not null && old.At == record.At
+        && (old.Hash is null || old.Hash == record.Hash || record.FormerNames?.Contains(old.Name) == true);
+
     private static string NameOf(FileRecord file) => file.Name;
-
-    private static IEnumerable<DeltaTransaction> Stored(DeltaSnapshot? table) =>
-        table?.Transactions.Values.Where(transaction => IsRecord(transaction.AppId)) ?? [];
-
-    // Null if another program has damaged it.
-    private static FileRecord? Parse(DeltaTransaction stored) => s_parsed.GetValue(stored, _ =>
-    {
-        try
-        {
-            return JsonSerializer.Deserialize<FileRecord>(stored.AppId.AsSpan(Prefix.Length), s_json) is { Name: not null } file
-                ? file : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    });
 }

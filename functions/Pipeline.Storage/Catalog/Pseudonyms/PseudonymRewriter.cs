@@ -95,7 +95,7 @@ public sealed class PseudonymRewriter(
                 PartitionBy = now.Metadata.PartitionColumns,
                 IsWhole = true,
                 AppliesPolicy = true,
-                Transactions = FileRecords.ReplaceAll(now, FileRecords.Of(now).Values.Select(file => file.WithKeyedHash(ring))),
+                Transactions = FileRecords.Rewrite(now, file => file.WithKeyedHash(ring)),
             }, ct);
         }
 

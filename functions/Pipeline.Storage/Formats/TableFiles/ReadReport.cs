@@ -34,6 +34,9 @@ internal sealed class ReadReport
     public IReadOnlyList<ChangedCells> ChangedCells =>
         [.. _changes.SelectMany(change => change.Value, (change, column) => new ChangedCells(change.Key, column.Key, column.Value))];
 
+    /// <summary>The rows of each file of an archive that has several, in its order.</summary>
+    public List<long> MemberRows { get; } = [];
+
     /// <summary>What was guessed about the file's layout, without any value.</summary>
     public IReadOnlyList<string> Notes => [.. _notes.Select(note => note.Text)];
 

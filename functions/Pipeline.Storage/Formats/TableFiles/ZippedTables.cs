@@ -44,6 +44,7 @@ internal static class ZippedTables
 
         report.Add($"Joined the rows of {ReadReport.Plural(tables.Count, "file")}.");
         foreach (var table in tables) report.Add(table.Report, table.Name);
+        report.MemberRows.AddRange(tables.Select(table => table.Footer.Rows));
         var schema = DatasetSchema.Join("archive", tables.ConvertAll(table => table.AsDatasetFile()), []).ToTable("t", []);
         var target = folder.File($"{Guid.NewGuid():N}.parquet");
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });

@@ -195,7 +195,8 @@ public sealed class TableEraser
     {
         if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
         if (await SearchHistoryAsync(table, subject, ct) is not { } found) return [];
-        var records = await FileRecords.OrphansNamingAsync(_store, table, [.. subject.Keys.Select(key => key.Value)], ct);
+        var values = subject.Keys.Select(key => key.Value).ToList();
+        var records = await FileRecords.EraseAsync(_store, table, values, ct);
         if (found is { Holders: [], Missing: [], IsInLog: false } && records.Count == 0)
         {
             // An earlier erasure may have been interrupted, and up to version 1.5 it left these files.
@@ -205,8 +206,10 @@ public sealed class TableEraser
 
         if (records.Count > 0)
         {
-            await _tables.CommitAsync(dataset, now => now is null ? null
-                : new TableChange("OPTIMIZE") { DataChange = false, Transactions = FileRecords.Remove(now, records) }, ct);
+            await _tables.CommitAsync(dataset, async now => now is null ? null : new TableChange("OPTIMIZE")
+            {
+                DataChange = false, Transactions = await FileRecords.EraseAsync(_store, now, values, ct),
+            }, ct);
         }
 
         await _listing.Log.Copies.EraseAsync(dataset, found.Holders, ct);

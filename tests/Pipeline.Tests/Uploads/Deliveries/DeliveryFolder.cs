@@ -85,9 +85,10 @@ internal sealed class DeliveryFolder(TestCluster cluster, string table)
         cluster.Clock.Advance(TableHealth.CachedFor);
     }
 
-    /// <summary>Each file with its state.</summary>
+    /// <summary>Each current file with its state.</summary>
     public Task<string> StatesAsync() =>
-        new ClusterSession(cluster).RunAsync($"select file_name, state from information_schema.files where table_name = '{table}'");
+        new ClusterSession(cluster).RunAsync(
+            $"select file_name, state from information_schema.files where table_name = '{table}' and is_current");
 
     public Task<DatasetView> DescribeAsync(string? other = null) => SendAsync<DatasetView>(HttpMethod.Get, $"datasets/{other ?? table}");
 

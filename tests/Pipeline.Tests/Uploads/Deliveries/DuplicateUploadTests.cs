@@ -153,9 +153,11 @@ public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<S
         await UploadAsync(table, "ada.csv", "who,n\nada,1\n"u8.ToArray(), "held");
         await UploadAsync(table, "bob.csv", "who,n\nbob,2\n"u8.ToArray(), "held");
 
+        await UploadAsync(table, "ada.csv", "who,n\nada,3\n"u8.ToArray(), "held");
+
         Assert.IsType<Reply.Done>(await _session.SendAsync(HttpMethod.Post, "subjects/forget", """{ "match": ["who=ada"] }"""));
 
-        Assert.Equal("bob.csv:loaded", await new DeliveryFolder(shared.Cluster, table).StatesAsync());
+        Assert.Equal("bob.csv", await _session.RunAsync($"select file_name from information_schema.files where table_name = '{table}'"));
     }
 
     private async Task PseudonymiseAsync(string table, string column)

@@ -121,7 +121,7 @@ public sealed class UnhashedFileTests(SharedCluster shared) : IClassFixture<Shar
     private async Task RemoveRecordsAsync(string table)
     {
         var tables = shared.Cluster.AnyHost().Services.GetRequiredService<TableCommitter>();
-        await tables.CommitAsync(table, latest => new TableChange("WRITE") { Transactions = FileRecords.ReplaceAll(latest, []) }, default);
+        await tables.CommitAsync(table, latest => new TableChange("WRITE") { Transactions = StoredRecords.Replace(latest, [], []) }, default);
         await new ArrivalState(shared.Cluster.Storage.Objects).DeleteAsync("datasets", default);
     }
 }
