@@ -8,11 +8,14 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
 {
     private IObjectStore Store => catalog.Store;
 
-    /// <summary>Records those that are known, and returns them.</summary>
+    /// <summary>Records the deliveries that are known, and returns them.</summary>
+    /// <param name="seen">The table's latest version, as it was just read.</param>
+    /// <param name="deliveries">The copied blobs.</param>
+    /// <param name="ct">Cancels the commit.</param>
     /// <exception cref="IncompatibleColumnsException">Whether one has new content cannot be told.</exception>
-    public async Task<List<Delivery>> SettleAsync(IReadOnlyList<Delivery> deliveries, CancellationToken ct)
+    public async Task<List<Delivery>> SettleAsync(DeltaSnapshot? seen, IReadOnlyList<Delivery> deliveries, CancellationToken ct)
     {
-        if (await tables.FindLogAsync(dataset, ct) is not { } seen || (await MatchAsync(seen, deliveries, ct)).Files.Count == 0) return [];
+        if (seen is null || (await MatchAsync(seen, deliveries, ct)).Files.Count == 0) return [];
         var known = new List<Delivery>();
         await tables.CommitAsync(dataset, async table =>
         {

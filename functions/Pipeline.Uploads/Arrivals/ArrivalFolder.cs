@@ -12,7 +12,10 @@ internal sealed class ArrivalFolder
     /// <summary>The table; null for a plain folder.</summary>
     public required DeltaSnapshot? Table { get; init; }
 
-    /// <summary>All objects by path, listed after <see cref="Table"/> and <see cref="Stored"/> were read.</summary>
+    /// <summary>Whether <see cref="Objects"/> has the whole folder, and not only its <see cref="OpenFiles"/> and their receipts.</summary>
+    public required bool IsListed { get; init; }
+
+    /// <summary>The objects by path, found after <see cref="Table"/> and <see cref="Stored"/> were read.</summary>
     public required IReadOnlyDictionary<string, ObjectInfo> Objects { get; init; }
 
     /// <summary>The files that were found not to be loaded last time.</summary>
@@ -25,6 +28,9 @@ internal sealed class ArrivalFolder
 
     /// <summary>The files that are to be committed or imported now.</summary>
     public HashSet<ObjectInfo> Ready { get; } = [];
+
+    /// <summary>The notes of the files that wait for an import, by the files' paths. They were read after <see cref="Objects"/>.</summary>
+    public Dictionary<string, WaitingFile> Notes { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The files that an import job was started for.</summary>
     public List<(ObjectInfo File, WaitingFile Note)> Importing { get; } = [];

@@ -11,19 +11,25 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
 
     private IObjectStore Store => catalog.Store;
 
-    /// <summary>Finds what is to be done. It changes no rows.</summary>
+    /// <summary>Finds what is to be done, from a listing of the folder. It changes no rows.</summary>
     /// <returns>Null while the dataset is being deleted.</returns>
-    public async Task<ArrivalFolder?> InspectAsync(string dataset, CancellationToken ct)
+    public Task<ArrivalFolder?> InspectAsync(string dataset, CancellationToken ct) => InspectAsync(dataset, null, ct);
+
+    /// <summary>Finds what is to be done with the files that are known to be open, or with all files if those are not enough.</summary>
+    /// <param name="dataset">The dataset.</param>
+    /// <param name="open">Finds the open files; null to list the folder.</param>
+    /// <param name="ct">Cancels the inspection.</param>
+    public async Task<ArrivalFolder?> InspectAsync(string dataset, OpenFiles? open, CancellationToken ct)
     {
         ObjectName.CheckSegment(dataset);
-        while (await ReadAsync(dataset, ct) is { } folder)
+        while (await ReadAsync(dataset, open, ct) is { } folder)
         {
             FindParquet(folder);
             await new TextArrivals(Store, receipts, folder).InspectAsync(ct);
-            await new WriterCommits(catalog, folder).InspectAsync(ct);
+            if (folder.IsListed) await new WriterCommits(catalog, folder).InspectAsync(ct);
             if (folder.Table is null) await InspectPlainFolderAsync(folder, ct);
             else await RejectArchivedAsync(folder, folder.Table, ct);
-            FindMissing(folder);
+            if (folder.IsListed) FindMissing(folder);
             KeepDeleted(folder);
             await NotifyAsync(folder, ct);
             if (await folder.Stored.TryReplaceAsync(Store, folder.ToEntries(), ct)) return folder;
@@ -32,18 +38,22 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
         return null;
     }
 
-    private async Task<ArrivalFolder?> ReadAsync(string dataset, CancellationToken ct)
+    private async Task<ArrivalFolder?> ReadAsync(string dataset, OpenFiles? open, CancellationToken ct)
     {
         var stored = await UnloadedList.ReadAsync(Store, dataset, ct);
         var state = await catalog.RecoverAsync(dataset, ct);
         if (state is NameState.Marked) return null;
         var table = state.Table;
+        var now = catalog.Time.GetUtcNow();
+        var found = open is null || table is null ? null : await open.FindAsync(Store, table, stored, ct);
+        if (found is not null) await RemoveIgnoredAsync(found, table!, ct);
         return new ArrivalFolder
         {
-            Now = catalog.Time.GetUtcNow(),
+            Now = now,
             Stored = stored,
             Table = table,
-            Objects = await ListAsync(dataset, table, ct),
+            Objects = found ?? await ListAsync(dataset, table, ct),
+            IsListed = found is null,
             Cutoff = await new ArrivalState(Store).CutoffAsync(catalog.Time, ct),
         };
     }
@@ -78,19 +88,30 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
     {
         if (folder.Ready.Count == 0 || LoadOptions.Of(table).Duplicates == LoadPolicy.Allow) return;
         var (records, logged) = (FileRecords.Of(table), table.LoggedObjects());
-        var suspects = folder.Ready.Where(file => !WasLoaded(file.Path))
-            .SelectMany(file => FormerPaths.Of(file.Path[(folder.Dataset.Length + 1)..]), (file, former) => (File: file, Former: former))
-            .Where(one => IsGoneWithoutHash($"{folder.Dataset}/{one.Former}")).ToList();
+        var suspects = new List<(ObjectInfo File, string Former)>();
+        foreach (var file in folder.Ready)
+        {
+            var formerPaths = FormerPaths.Of(file.Path[(folder.Dataset.Length + 1)..]);
+            foreach (var former in formerPaths)
+            {
+                if (await IsGoneWithoutHashAsync($"{folder.Dataset}/{former}") && !await WasLoadedAsync(file.Path)) suspects.Add((file, former));
+            }
+        }
+
         if (suspects.Count == 0) return;
         var unhashed = await FileRecords.WithoutHashAsync(Store, table, ct);
         foreach (var (file, former) in suspects.Where(one => unhashed.ContainsKey(Delivery.NameOf($"{folder.Dataset}/{one.Former}"))))
             folder.Reject(file, FormerPaths.Explain(folder.Dataset, $"'{former}'"));
 
-        bool WasLoaded(string path) => logged.Contains(path) || folder.Objects.ContainsKey(ImportReceipts.DonePathOf(path));
+        async Task<bool> WasLoadedAsync(string path) =>
+            logged.Contains(path) || (!DatasetFolders.IsDataFile(path) && await ExistsAsync(folder, ImportReceipts.DonePathOf(path), ct));
 
-        bool IsGoneWithoutHash(string path) =>
-            !folder.Objects.ContainsKey(path) && WasLoaded(path) && records.GetValueOrDefault(Delivery.NameOf(path))?.Hash is null;
+        async Task<bool> IsGoneWithoutHashAsync(string path) => records.GetValueOrDefault(Delivery.NameOf(path))?.Hash is null
+            && await WasLoadedAsync(path) && !await ExistsAsync(folder, path, ct);
     }
+
+    private async Task<bool> ExistsAsync(ArrivalFolder folder, string path, CancellationToken ct) =>
+        folder.Objects.ContainsKey(path) || (!folder.IsListed && await Store.FindAsync(DatasetFolders.Container, path, ct) is not null);
 
     // Spark deletes its files at the start of an overwrite, and a move is recognised when the new blob is loaded.
     private static void FindMissing(ArrivalFolder folder)
@@ -181,7 +202,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
             .Where(entry => !entry.IsNotified && (!entry.AwaitsCommit || folder.Now - entry.Since >= s_commitTimeout))
             .OrderBy(entry => entry.Path, StringComparer.Ordinal).ToList();
         if (due.Count > 0 && catalog.Notifier is { } notifier)
-            await notifier.EnqueueAsync(folder.Dataset, due, folder.Objects.ContainsKey($"{folder.Dataset}/{DataUse.PolicyFile}"), ct);
+            await notifier.EnqueueAsync(folder.Dataset, due, await ExistsAsync(folder, $"{folder.Dataset}/{DataUse.PolicyFile}", ct), ct);
         foreach (var entry in due) folder.Keep(entry with { IsNotified = true });
     }
 }

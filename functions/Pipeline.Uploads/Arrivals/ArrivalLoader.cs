@@ -18,9 +18,20 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
 
     /// <summary>Commits the Parquet files that are ready.</summary>
     /// <returns>The folder afterwards; null while the dataset is being deleted.</returns>
-    public async Task<ArrivalFolder?> CommitAsync(string dataset, CancellationToken ct)
+    public async Task<ArrivalFolder?> CommitAsync(string dataset, CancellationToken ct) =>
+        await _inspector.InspectAsync(dataset, ct) is { } folder ? await CommitAsync(folder, ct) : null;
+
+    /// <summary>Commits the Parquet files that notifications have named. If no named file is new, it lists the folder for others.</summary>
+    /// <returns>The folder afterwards; null while the dataset is being deleted.</returns>
+    public async Task<ArrivalFolder?> CommitNotifiedAsync(string dataset, CancellationToken ct)
     {
-        if (await _inspector.InspectAsync(dataset, ct) is not { } folder) return null;
+        if (await _inspector.InspectAsync(dataset, new OpenFiles(), ct) is not { } folder) return null;
+        return folder.IsListed || folder.HasWork ? await CommitAsync(folder, ct) : await CommitAsync(dataset, ct);
+    }
+
+    private async Task<ArrivalFolder?> CommitAsync(ArrivalFolder folder, CancellationToken ct)
+    {
+        var dataset = folder.Dataset;
         var files = folder.Ready.Where(file => DatasetFolders.IsDataFile(file.Path))
             .OrderBy(file => file.LastModified).ThenBy(file => file.Path, StringComparer.Ordinal).ToArray();
         if (files.Length == 0 && folder.Overwrite.IsEmpty) return folder;
@@ -36,7 +47,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         });
         await RejectAsync(folder, rejected, ct);
         await RemoveAsync(dataset, folder.Overwrite, ct);
-        return await _inspector.InspectAsync(dataset, ct);
+        return await _inspector.InspectAsync(dataset, folder.IsListed ? null : new OpenFiles(), ct);
     }
 
     /// <summary>Gives a plain folder its log. Any other first commit takes in all its Parquet files, and fails on a bad one.</summary>
@@ -73,7 +84,8 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         var unknown = files.Where(file => !UnloggedFiles.IsKnown(table, DeltaFiles.Describe(folder.Dataset, file))).ToList();
         if (unknown.Count == 0) return;
         var known =
-            await new KnownContent(catalog, tables, folder.Dataset).SettleAsync([.. copied.IntersectBy(unknown, one => one.File)], ct);
+            await new KnownContent(catalog, tables, folder.Dataset)
+            .SettleAsync(await tables.FindLogAsync(folder.Dataset, ct), [.. copied.IntersectBy(unknown, one => one.File)], ct);
         unknown = [.. unknown.Except(known.Select(one => one.File))];
         var committer = new UploadCommitter(Store, catalog, tables)
         {

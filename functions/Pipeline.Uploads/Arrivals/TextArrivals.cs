@@ -11,7 +11,9 @@ internal sealed class TextArrivals(IObjectStore store, ImportReceipts receipts, 
         var files = folder.Objects.Values.Where(file => ArrivalFolder.IsCandidate(file.Path) && TableFile.MayBe(file.Path))
             .Where(file => file.Length > 0 || !CommitManifests.IsOfSpark(file.Path)).ToList();
         if (files.Count == 0) return;
-        var index = await ReceiptIndex.ReadAsync(new ArrivalState(store), ReceiptIndex.NameOf(folder.Dataset), ct);
+        // The index grows with the folder, and drops the files that it is not asked for.
+        var (state, name) = (new ArrivalState(store), ReceiptIndex.NameOf(folder.Dataset));
+        var index = folder.IsListed ? await ReceiptIndex.ReadAsync(state, name, ct) : new ReceiptIndex(state, name, []);
         await CloseUploadedAsync(files, ct);
         files.RemoveAll(file => IsSettled(file, index));
         var outcomes = await Concurrent.SelectAsync(files, file => FindOutcomeAsync(file, ct), ct);
@@ -27,7 +29,7 @@ internal sealed class TextArrivals(IObjectStore store, ImportReceipts receipts, 
         }
 
         await InspectTxtAsync(txtFiles, index, ct);
-        await index.SaveAsync(ct);
+        if (folder.IsListed) await index.SaveAsync(ct);
     }
 
     private ObjectInfo? DoneOf(ObjectInfo file) => folder.Objects.GetValueOrDefault(ImportReceipts.DonePathOf(file.Path));
@@ -82,6 +84,8 @@ internal sealed class TextArrivals(IObjectStore store, ImportReceipts receipts, 
 
     private void InspectWaiting(ObjectInfo file, WaitingFile note)
     {
+        folder.Notes[file.Path] = note;
+
         // A client may still complete its upload, but does not take a day for that.
         if (note.IsHeld && folder.Now - file.LastModified < TimeSpan.FromDays(1)) folder.HasHeldFiles = true;
         else if (note.IsHeld) folder.Exclude(file, UnloadedCause.UploadIncomplete);

@@ -17,6 +17,9 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
 
     private const string Uploaded = "Uploaded";
 
+    // Follows the name of the dataset in the input of a closing that no marker has started.
+    private const string AfterPause = "/pause";
+
     // The history of one round; a large upload has many events.
     private const int EventsPerRound = 200;
 
@@ -41,7 +44,7 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         // The note shows that the file is new, even if its time is old. Spark's files get theirs once they are committed.
         var needsNote = ArrivalFolder.IsCandidate(path) && TableFile.Is(path) && !CommitManifests.IsOfSpark(path) && receipts.CanNote(path);
         if (needsNote && !await receipts.NoteAsync(path, cancellationToken)) return;
-        if (file is { IsRestored: false }) await NotifiedFiles.TryListAsync(writer.Catalog, file, cancellationToken);
+        if (file is { IsRestored: false } && receipts.CanNote(path)) await NotifiedFiles.TryListAsync(writer.Catalog, file, cancellationToken);
         await SignalAsync(client, path[..slash], EndsUpload(path), cancellationToken);
     }
 
@@ -65,14 +68,16 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
     [Function(nameof(UploadWatch))]
     public static async Task RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, string dataset)
     {
-        for (var events = 0; await NextIsNotLastAsync(context); events++)
+        bool? isLast;
+        for (var events = 0; (isLast = await NextAsync(context)) == false; events++)
         {
             if (events < EventsPerRound)
                 continue;
             context.ContinueAsNew(dataset);
             return;
         }
-        await context.CallActivityAsync(nameof(CloseUpload), dataset, TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromSeconds(1), 2)));
+        var input = isLast is null ? dataset + AfterPause : dataset;
+        await context.CallActivityAsync(nameof(CloseUpload), input, TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromSeconds(1), 2)));
 
         // A blob's trigger may run after that of the marker, and its file then be noted too late for this closing.
         if (context.WaitForExternalEvent<bool>(Uploaded).IsCompleted)
@@ -80,13 +85,18 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
     }
 
     /// <summary>Lets the files join the dataset and tells of them; closing the same upload twice changes nothing.</summary>
+    /// <remarks>A marker says that a delivery is whole, and names no file, so only then must the folder be listed.</remarks>
     [Function(nameof(CloseUpload))]
     public async Task CloseUpload([ActivityTrigger] string dataset, CancellationToken cancellationToken)
     {
+        ArgumentNullException.ThrowIfNull(dataset);
+        var isAfterPause = dataset.EndsWith(AfterPause, StringComparison.Ordinal);
+        if (isAfterPause) dataset = dataset[..^AfterPause.Length];
         try
         {
-            if (await new ArrivalLoader(writer.Catalog, writer.Tables, receipts).CommitAsync(dataset, cancellationToken) is not { } folder)
-                return;
+            var loader = new ArrivalLoader(writer.Catalog, writer.Tables, receipts);
+            var closing = isAfterPause ? loader.CommitNotifiedAsync(dataset, cancellationToken) : loader.CommitAsync(dataset, cancellationToken);
+            if (await closing is not { } folder) return;
             // The import tells of the upload when it is done.
             if (!await imports.RequestAsync(folder, cancellationToken))
                 await manifests.WriteAsync(dataset, cancellationToken);
@@ -98,15 +108,16 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         }
     }
 
-    private static async Task<bool> NextIsNotLastAsync(TaskOrchestrationContext context)
+    // Whether the next blob ends its upload; null if none comes.
+    private static async Task<bool?> NextAsync(TaskOrchestrationContext context)
     {
         try
         {
-            return !await context.WaitForExternalEvent<bool>(Uploaded, QuietPeriod);
+            return await context.WaitForExternalEvent<bool>(Uploaded, QuietPeriod);
         }
         catch (TaskCanceledException)
         {
-            return false;
+            return null;
         }
     }
 }

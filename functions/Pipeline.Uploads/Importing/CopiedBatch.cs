@@ -30,7 +30,7 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
         Func<ImportFile, string> firstPartOf, Func<ImportFile[], Task> commit, CancellationToken ct)
     {
         var loader = new ArrivalLoader(catalog, tables, receipts);
-        await loader.AdoptAsync(plan.Dataset, ct);
+        if (!plan.HasTable) await loader.AdoptAsync(plan.Dataset, ct);
         var areWanted = await Concurrent.SelectAsync(
             plan.Files, async file => await FindErrorAsync(file, ct) is null && await IsCurrentAsync(file, ct), ct);
         var wanted = await loader.SortAsync(plan.Dataset, [.. plan.Files.Where((_, i) => areWanted[i])], firstPartOf, ct);

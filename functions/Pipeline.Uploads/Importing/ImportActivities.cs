@@ -75,7 +75,10 @@ public sealed class ImportActivities(
         foreach (var (file, note) in waiting) files.Add(await DivideAsync(file, options.Complete(note.Options), known, cancellationToken));
 
         var isOfCopies = batch is not null || (!replace && waiting.Count > 0 && waiting.TrueForAll(one => one.Note.IsCopy));
-        var plan = new ImportPlan(dataset, replace, files) { IsOfCopies = isOfCopies, Revision = LoadOptions.RevisionOf(table) };
+        var plan = new ImportPlan(dataset, replace, files)
+        {
+            IsOfCopies = isOfCopies, HasTable = table is not null, Revision = LoadOptions.RevisionOf(table),
+        };
         plan = await plans.WriteAsync(run, plan, cancellationToken);
         return plan is { Files.Count: 0, IsOfCopies: false }
             ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan"))

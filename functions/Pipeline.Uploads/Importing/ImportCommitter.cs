@@ -59,9 +59,10 @@ internal sealed class ImportCommitter(
     {
         var deliveries = await Concurrent.SelectAsync(sources, file => DescribeAsync(file, ct), ct);
         // An earlier attempt of this task may have committed them.
-        var logged = (await tables.FindLogAsync(plan.Dataset, ct))?.LoggedObjects() ?? [];
+        var table = await tables.FindLogAsync(plan.Dataset, ct);
+        var logged = table?.LoggedObjects() ?? [];
         var uncommitted = deliveries.Where((_, i) => !logged.Contains(FirstPartOf(sources[i]))).ToList();
-        var known = (await new KnownContent(catalog, tables, plan.Dataset).SettleAsync(uncommitted, ct)).Select(file => file.File.Path);
+        var known = (await new KnownContent(catalog, tables, plan.Dataset).SettleAsync(table, uncommitted, ct)).Select(file => file.File.Path);
         _known.UnionWith(sources.IntersectBy(known, file => file.Path));
         if (sources.Except(_known).ToArray() is { Length: > 0 } others) await CommitAsync(others, deliveries, ct);
     }
@@ -129,11 +130,27 @@ internal sealed class ImportCommitter(
             await RemoveOriginalAsync(Store, tables.Pseudonyms, plan.Dataset, source, ct);
             await receipts.CloseAsync(source.Path, new ImportedFile(source.ETag), ct);
         }, ct);
-        if (_sources.Count < plan.Files.Count)
-            await ImportRemains.RemovePartsAsync(Store, await tables.FindLogAsync(plan.Dataset, ct), plan.Dataset, [run.Run], ct);
+        await RemoveUnusedPartsAsync(ct);
+
         // The subscribers' jobs warn of the files that are listed by then.
         if (plan.IsOfCopies || await Store.FindAsync(DatasetFolders.Container, UnloadedList.PathOf(plan.Dataset), ct) is not null)
-            await new ArrivalInspector(catalog, receipts).InspectAsync(plan.Dataset, ct);
+        {
+            var loaded = _sources.Concat(_known).Select(file => (file.Path, file.ETag)).ToHashSet();
+            var open = new OpenFiles { Imported = [.. plan.Files.Select(file => file.Path)], Loaded = loaded };
+            await new ArrivalInspector(catalog, receipts).InspectAsync(plan.Dataset, open, ct);
+        }
+
         await manifests.WriteAsync(plan.Dataset, ct);
+    }
+
+    // The Parquet files of rejected and known files, unless an earlier attempt has committed them.
+    private async Task RemoveUnusedPartsAsync(CancellationToken ct)
+    {
+        if (_sources.Count == plan.Files.Count) return;
+        var logged = (await tables.FindLogAsync(plan.Dataset, ct))?.LoggedObjects() ?? [];
+        var targets = from file in plan.Files.Except(_sources)
+            from part in Enumerable.Range(0, file.Parts).Select(part => new ImportPart(run.JobId, run.Run, _numbers[file.Path], part)).Union(PartsOf(file))
+            select part.Target(file.Path);
+        await Concurrent.ForEachAsync(targets.Except(logged), path => Store.DeleteAsync(DatasetFolders.Container, path, ct), ct);
     }
 }

@@ -13,6 +13,9 @@ internal sealed record ImportPlan(string Dataset, bool Replaces, IReadOnlyList<I
     /// <summary>Whether they are a <see cref="CopiedBatch"/>, and not an upload, which is added whole or not at all.</summary>
     public bool IsOfCopies { get; init; }
 
+    /// <summary>Whether the dataset is known to have had a log when the import was planned.</summary>
+    public bool HasTable { get; init; }
+
     /// <summary>The table's <see cref="LoadOptions.RevisionOf">rules</see> that the files are read by; null before version 1.5.</summary>
     public string? Revision { get; init; }
 }

@@ -25,6 +25,8 @@ public sealed record WaitingFile(TextOptions Options, bool IsHeld = false, strin
     internal bool IsCopy { get; init; }
 
     internal static WaitingFile Copy { get; } = new(TextOptions.None) { IsCopy = true };
+
+    internal WaitingFile StartedBy(string? job, ObjectInfo file) => this with { Started = file.ETag, Job = job, Failure = null };
 }
 
 /// <summary>What became of a file.</summary>
@@ -160,16 +162,21 @@ public sealed class ImportReceipts(IObjectStore store)
 
     /// <summary>The same with the job's id. Returns false if the file has a job already.</summary>
     internal Task<bool> NoteStartAsync(ObjectInfo file, string? job, CancellationToken ct) => TryChangeAsync(
-        file.Path, note => note.Started == file.ETag ? null : note with { Started = file.ETag, Job = job, Failure = null }, ct);
+        file.Path, note => note.Started == file.ETag ? null : note.StartedBy(job, file), ct);
 
     /// <summary>Changes the note of a waiting file, unless the change is null or somebody else is quicker.</summary>
     internal async Task<bool> TryChangeAsync(string file, Func<WaitingFile, WaitingFile?> change, CancellationToken ct)
     {
         var stored = await store.FindJsonAsync<WaitingFile>(DatasetFolders.Container, WaitingPathOf(file), StoredJson.Options, ct);
-        if (stored is not var (note, etag) || change(note) is not { } changed) return false;
+        return stored is var (note, etag) && change(note) is { } changed && await TryWriteAsync(file, changed, etag, ct);
+    }
+
+    /// <summary>Replaces one version of the note of a waiting file. Returns false if the note has changed or gone.</summary>
+    internal async Task<bool> TryWriteAsync(string file, WaitingFile note, string etag, CancellationToken ct)
+    {
         try
         {
-            await WriteAsync(Waiting, file, changed, WriteCondition.IfMatch(etag), ct);
+            await WriteAsync(Waiting, file, note, WriteCondition.IfMatch(etag), ct);
             return true;
         }
         catch (ConditionFailedException)
@@ -185,6 +192,11 @@ public sealed class ImportReceipts(IObjectStore store)
             || Encoding.UTF8.GetByteCount(Path.GetFileName(file)) + SuffixLength <= ObjectName.MaxSegmentBytes);
 
     internal static string WaitingPathOf(string file) => PathOf(Waiting, file);
+
+    internal static string WaitingFolderOf(string dataset) => $"{dataset}/{Waiting}";
+
+    /// <summary>The file that a note in <see cref="WaitingFolderOf"/> is about.</summary>
+    internal static string FileOfNote(string note) => note[..^".json".Length].Remove(note.IndexOf('/') + 1, Waiting.Length);
 
     internal static string DonePathOf(string file) => PathOf(Done, file);
 
@@ -221,10 +233,9 @@ public sealed class ImportReceipts(IObjectStore store)
 
     private async IAsyncEnumerable<(string File, WaitingFile Note)> WaitingAsync(string dataset, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var prefix = $"{dataset}/{Waiting}";
-        await foreach (var found in store.ListSortedAsync(DatasetFolders.Container, prefix, cancellationToken))
+        await foreach (var found in store.ListSortedAsync(DatasetFolders.Container, WaitingFolderOf(dataset), cancellationToken))
         {
-            var file = $"{dataset}/{found.Path[prefix.Length..^".json".Length]}";
+            var file = FileOfNote(found.Path);
             if (await FindNoteAsync<WaitingFile>(Waiting, file, cancellationToken) is { } note) yield return (file, note);
         }
     }

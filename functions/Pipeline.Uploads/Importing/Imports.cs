@@ -46,8 +46,7 @@ public sealed class Imports(ImportReceipts receipts, JobService jobs, IObjectSto
     {
         var batch = $"{BatchPrefix}{Guid.NewGuid():n}";
         var ready = folder.Ready.Where(file => !DatasetFolders.IsDataFile(file.Path)).ToList();
-        var assigned = await Concurrent.SelectAsync(
-            ready, async file => await receipts.NoteAsync(file.Path, ct) && await receipts.NoteStartAsync(file, batch, ct), ct);
+        var assigned = await Concurrent.SelectAsync(ready, file => AssignAsync(folder, file, batch, ct), ct);
         var batches = folder.Importing.Select(one => one.Note.Job).Where(IsBatch).ToHashSet();
         if (assigned.Contains(true)) batches.Add(batch);
         foreach (var id in batches) await EnsureSpecAsync(folder.Dataset, id!, ct);
@@ -75,6 +74,15 @@ public sealed class Imports(ImportReceipts receipts, JobService jobs, IObjectSto
 
         Task ChangeAsync(IGrouping<string?, ObjectInfo> files, Func<WaitingFile, WaitingFile> change) => Concurrent.ForEachAsync(
             files, file => receipts.TryChangeAsync(file.Path, note => note.Job == files.Key ? change(note) : null, ct), ct);
+    }
+
+    // One request is enough for a note that has not changed since the inspection.
+    private async Task<bool> AssignAsync(ArrivalFolder folder, ObjectInfo file, string batch, CancellationToken ct)
+    {
+        if (folder.Notes.GetValueOrDefault(file.Path) is { } note
+            && await receipts.TryWriteAsync(file.Path, note.StartedBy(batch, file), folder.Objects[ImportReceipts.WaitingPathOf(file.Path)].ETag, ct))
+            return true;
+        return await receipts.NoteAsync(file.Path, ct) && await receipts.NoteStartAsync(file, batch, ct);
     }
 
     private static bool IsBatch(string? job) => job?.StartsWith(BatchPrefix, StringComparison.Ordinal) == true;

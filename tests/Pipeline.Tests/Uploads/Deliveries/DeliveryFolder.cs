@@ -63,11 +63,17 @@ internal sealed class DeliveryFolder(TestCluster cluster, string table)
     {
         cluster.Clock.Advance(UploadWatch.QuietPeriod);
         var swept = await Create<DatasetSweep>().RunAsync(cluster.Hub.Client, [table], default);
-        foreach (var spec in await Blobs.ListAsync(JobFiles.Container, InboxFunctions.Folder, default).ToListAsync())
-            await Create<InboxFunctions>().TakeAsync(cluster.Hub.Client, spec, isOutdated: false, default);
-        await cluster.SettleAsync();
+        await RunImportsAsync();
         return swept.Unfinished;
     }, unfinished => unfinished.Count == 0);
+
+    /// <summary>Lets the watch end after its quiet period, and runs its import, without a sweep.</summary>
+    public async Task LoadNotifiedAsync()
+    {
+        cluster.Clock.Advance(UploadWatch.QuietPeriod);
+        await cluster.SettleAsync();
+        await RunImportsAsync();
+    }
 
     public async Task SubscribeAsync(string name, string query)
     {
@@ -102,6 +108,13 @@ internal sealed class DeliveryFolder(TestCluster cluster, string table)
         var response = await cluster.AnyHost().SendAsync(method, route, body, key);
         Assert.True(response.Status == HttpStatusCode.OK, response.Body);
         return JsonSerializer.Deserialize<T>(response.Body, Responses.Json)!;
+    }
+
+    private async Task RunImportsAsync()
+    {
+        foreach (var spec in await Blobs.ListAsync(JobFiles.Container, InboxFunctions.Folder, default).ToListAsync())
+            await Create<InboxFunctions>().TakeAsync(cluster.Hub.Client, spec, isOutdated: false, default);
+        await cluster.SettleAsync();
     }
 
     private T Create<T>() => ActivatorUtilities.CreateInstance<T>(cluster.AnyHost().Services);

@@ -31,7 +31,7 @@ public sealed class LedgerTests(SharedCluster shared) : IClassFixture<SharedClus
         await folder.DeleteFileAsync("1/03-02.csv");
         Assert.Equal("1/03-02.csv:removed:3:4 archive/1/03-02.csv:superseded:1:3", await _session.RunAsync(
             "select file_name, state, added_in_version, removed_in_version from information_schema.files where table_name = 'fixed'"));
-        Assert.Equal("100", await _session.RunAsync("select sum(amount)::int from fixed version as of 2"));
+        Assert.Equal("100", await _session.RunAsync("select sum(amount)::int from fixed at (version => 2)"));
     }
 
     [Fact]

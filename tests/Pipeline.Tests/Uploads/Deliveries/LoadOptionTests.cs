@@ -129,7 +129,7 @@ public sealed class LoadOptionTests(SharedCluster shared) : IClassFixture<Shared
         await folder.DeliverAsync("a.csv", "shop,amount\n1,30.5\n");
 
         Assert.Equal("20.50", await _session.RunAsync("select amount::text from casts"));
-        Assert.Equal("a.csv:not loaded", await folder.StatesAsync());
+        Assert.Equal("a.csv:loaded a.csv:not loaded", await folder.StatesAsync());
     }
 
     [Fact]

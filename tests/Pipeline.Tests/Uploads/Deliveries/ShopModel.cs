@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Pipeline.Tests.InProcess;
 using static System.FormattableString;
 
@@ -11,10 +12,15 @@ internal enum Mishap
     Moved,
     Compressed,
     Duplicated,
+    DuplicatedWithCrLf,
+    DuplicatedInAZip,
+    Zipped,
+    CorrectedAfterArchiving,
     RenamedHeader,
     NoHeader,
     MissingColumn,
     CutRow,
+    CutFirstRow,
     BadValue,
     FileDeleted,
     RowsDeleted,
@@ -35,7 +41,7 @@ internal sealed class ShopModel(DeliveryFolder folder, ClusterSession session, R
     public Queue<Func<Task>> Repairs { get; } = [];
 
     /// <summary>Copies a good file of a new shop.</summary>
-    public Task DeliverAsync() => SendAsync(Draw(new Sent(_totals.Count, $"{_totals.Count}.csv", "")));
+    public Task DeliverAsync() => SendAsync(Draw(NewFile()));
 
     /// <summary>Lets a mishap happen to a file that is loaded.</summary>
     public Task ApplyAsync(Mishap mishap)
@@ -48,17 +54,24 @@ internal sealed class ShopModel(DeliveryFolder folder, ClusterSession session, R
             Mishap.NewMetadata => SendAsync(file),
             Mishap.Moved => MoveAsync(file, $"archive/{file.Name}"),
             Mishap.Compressed => MoveAsync(file, file.IsCompressed ? file.Name[..^3] : $"{file.Name}.gz"),
-            Mishap.Duplicated => DuplicateAsync(file),
+            Mishap.Duplicated => DuplicateAsync(file with { Name = $"copy of {file.Name}" }),
+            Mishap.DuplicatedWithCrLf => DuplicateAsync(file with { Name = $"{file.Shop}-dos.csv", Text = file.Text.ReplaceLineEndings("\r\n") }),
+            Mishap.DuplicatedInAZip => DuplicateInZipAsync(file),
+            Mishap.Zipped => ZipAsync(file),
+            Mishap.CorrectedAfterArchiving => ArchiveAndCorrectAsync(file),
             Mishap.RenamedHeader => DamageAsync(file, text => text.Replace("amount", "total", StringComparison.Ordinal)),
             Mishap.NoHeader => DamageAsync(file, text => text[Header.Length..]),
             Mishap.MissingColumn => DamageAsync(file, _ => $"day,shop\n02/11/2026,{file.Shop}\n"),
             Mishap.CutRow => DamageAsync(file, text => text[..text.LastIndexOf(',')]),
+            Mishap.CutFirstRow => DamageAsync(file, text => new Regex(",[0-9.]+\n").Replace(text, "\n", count: 1)),
             Mishap.BadValue => DamageAsync(file, text => $"{text[..text.LastIndexOf(',')]},VOID\n"),
             Mishap.FileDeleted => DeleteFileAsync(file),
             Mishap.RowsDeleted => DeleteRowsAsync(file),
             _ => RewriteAsync(file),
         };
     }
+
+    private Sent NewFile() => new(_totals.Count, $"{_totals.Count}_2026-11-02.csv", "");
 
     private Sent Draw(Sent file)
     {
@@ -82,17 +95,37 @@ internal sealed class ShopModel(DeliveryFolder folder, ClusterSession session, R
         await folder.DeleteBlobAsync(file.Name);
     }
 
-    private Task DuplicateAsync(Sent file)
+    private Task DuplicateAsync(Sent copy)
     {
-        var copy = file with { Name = $"copy of {file.Name}" };
         Repairs.Enqueue(() => folder.DeleteFileAsync(copy.Name));
         return CopyAsync(copy);
+    }
+
+    private Task DuplicateInZipAsync(Sent file)
+    {
+        Repairs.Enqueue(() => folder.DeleteFileAsync($"{file.Shop}-again.zip"));
+        return folder.CopyAsync($"{file.Shop}-again.zip", DeliveryFolder.Zip(Header, file.Text));
+    }
+
+    private async Task ZipAsync(Sent file)
+    {
+        await folder.CopyAsync($"{file.Shop}-month.zip", DeliveryFolder.Zip(file.Text, Header));
+        await folder.DeleteBlobAsync(file.Name);
+    }
+
+    // The app may or may not see the move before the correction.
+    private async Task ArchiveAndCorrectAsync(Sent file)
+    {
+        await CopyAsync(file with { Name = $"old/{file.Name}" });
+        await folder.DeleteBlobAsync(file.Name);
+        if (random.Next(2) == 0) await folder.LoadAsync();
+        await CopyAsync(Draw(file));
     }
 
     // It hits a correction or a first delivery.
     private Task DamageAsync(Sent file, Func<string, string> damage)
     {
-        var intended = Draw(random.Next(2) == 0 ? file : new Sent(_totals.Count, $"{_totals.Count}.csv", ""));
+        var intended = Draw(random.Next(2) == 0 ? file : NewFile());
         Repairs.Enqueue(() => SendAsync(intended));
         return CopyAsync(intended with { Text = damage(intended.Text) });
     }
