@@ -48,10 +48,11 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
     private static object?[] RowOf(FileRecord file, string state, string notes, PastRecord? past)
     {
         var hasRows = !file.IsSkipped();
+        var version = file.Version == FileRecord.EarlierVersion ? null : file.Version;
         return
         [
             file.ShownName(), file.Hash, hasRows ? file.Rows : null, file.At, state, notes.Length > 0 ? notes : null,
-            past is null, hasRows ? file.LostValues() : null, file.Version, past?.Version, DetailsOf(file),
+            past is null, hasRows ? file.LostValues() : null, version, past?.Version, DetailsOf(file),
         ];
     }
 

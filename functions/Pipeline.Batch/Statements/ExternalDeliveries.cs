@@ -45,7 +45,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     /// <summary>Records a new version of a loaded file that is not loaded itself.</summary>
     public async Task RecordVersionAsync(ObjectInfo file, bool isUndecided, CancellationToken ct)
     {
-        var (record, hash) = (RecordOf(file) ?? NewRecord(file, rows: 0), (await HashAsync(file, ct)).Hash);
+        var record = RecordOf(file) ?? NewRecord(file, rows: 0) with { Version = FileRecord.EarlierVersion };
+        var hash = (await HashAsync(file, ct)).Hash;
         if (isUndecided != IsUndecided(file)) record = record.With(FileDefectKind.Changed, isUndecided);
         Store(record with { ChangedHash = hash == record.Hash ? null : hash, Bytes = file.Length });
     }
@@ -101,7 +102,7 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
 
         async Task<FileRecord> IdentifyAsync(ObjectInfo file)
         {
-            var record = NewRecord(file, rows: 0) with { At = file.LastModified };
+            var record = NewRecord(file, rows: 0) with { At = file.LastModified, Version = FileRecord.EarlierVersion };
             try
             {
                 var (delivery, footer) = await ReadAsync(file, lenient, ct);

@@ -58,7 +58,8 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, Dur
         graph[id] = job.Status switch
         {
             // An import that fails leaves its table as it was, and the table's health has the files that it has rejected.
-            JobStatus.Failed when job.Kind == Uploads.ImportJobKind.Name && node.State == LineageState.Fresh => node with { JobId = job.Id },
+            JobStatus.Failed when job.Kind == Uploads.ImportJobKind.Name && node.State == LineageState.Fresh =>
+                node with { JobId = job.Id },
             JobStatus.Failed => node with { State = LineageState.Failed, Detail = job.Error?.Message, JobId = job.Id },
             JobStatus.Completed when node.Kind == "external" => node with { UpdatedAt = job.UpdatedAt, JobId = job.Id },
             JobStatus.Completed => node with { JobId = job.Id },

@@ -1,6 +1,6 @@
 namespace Pipeline.Storage;
 
-/// <summary>Recognises moves, duplicates and corrections among the <see cref="FileRecord"/>s of a table, for every route of a file.</summary>
+/// <summary>Recognises moves, duplicates and corrections among the <see cref="FileRecord"/>s of a table, for every route.</summary>
 /// <remarks>Two files have the same content if their bytes are equal after decompression, apart from the line ends of text.</remarks>
 /// <param name="table">The table.</param>
 /// <param name="isGone">Whether a loaded file is no longer where it was last seen.</param>
@@ -13,7 +13,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     public static bool HasSameHash(DeltaSnapshot table, Delivery file) =>
         file.Hash is not null && FileRecords.Of(table).GetValueOrDefault(file.Name)?.Hash == file.Hash;
 
-    /// <summary>The archived files that some deliveries correct, as they have other content under the archived files' former names.</summary>
+    /// <summary>The archived files under whose former names some deliveries have other content, and so correct them.</summary>
     public static List<FileRecord> FindCorrected(DeltaSnapshot table, IEnumerable<Delivery> files)
     {
         var records = FileRecords.Of(table);
@@ -37,7 +37,8 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         var versions = new Versions(files, superseded);
         return files.ConvertAll(file =>
         {
-            var defects = (file.Defects ?? []).Where(one => one.Kind is not (FileDefectKind.Duplicate or FileDefectKind.OtherVersion)).ToList();
+            var defects = (file.Defects ?? [])
+                .Where(one => one.Kind is not (FileDefectKind.Duplicate or FileDefectKind.OtherVersion)).ToList();
             if (originals.Add(file) is { } original) defects.Add(new FileDefect(FileDefectKind.Duplicate, original));
             else if (versions.OtherOf(file) is { } other) defects.Add(new FileDefect(FileDefectKind.OtherVersion, other.ShownName()));
             return defects.SequenceEqual(file.Defects ?? []) ? file : file with { Defects = defects.Count > 0 ? defects : null };
@@ -63,9 +64,10 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     }
 
     /// <summary>The records of moved files under their new names.</summary>
-    public IEnumerable<FileRecord> RecordsOf(Dictionary<string, Delivery> moves) => moves.Select(move => _records[move.Key].MovedTo(move.Value));
+    public IEnumerable<FileRecord> RecordsOf(Dictionary<string, Delivery> moves) =>
+        moves.Select(move => _records[move.Key].MovedTo(move.Value));
 
-    /// <summary>The records, with their zip, of loaded files that were packed into a zip that has nothing new; null for another file.</summary>
+    /// <summary>The new records of the loaded files that were packed into a zip; null unless the zip has only such files.</summary>
     public async Task<List<FileRecord>?> FindPackedAsync(Delivery zip, CancellationToken ct)
     {
         if (_allowsDuplicates || zip.Findings.Members is null || !IsNew(zip)) return null;
@@ -77,7 +79,8 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         var packed = new HashSet<FileRecord>();
         foreach (var keys in members)
         {
-            var same = keys.SelectMany(key => byContent[key]).Except(packed).FirstOrDefault(old => old.ZippedIn == place || gone.Contains(old));
+            var same = keys.SelectMany(key => byContent[key]).Except(packed)
+                .FirstOrDefault(old => old.ZippedIn == place || gone.Contains(old));
             if (same is not null) packed.Add(same);
             else if (!keys.Exists(outdated.Contains)) return null;
         }
@@ -85,14 +88,17 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         return packed.Count == 0 ? null : [.. packed.Select(record => record with { ZippedIn = place })];
     }
 
-    /// <summary>The files that are the archived copy of a version which a correction has replaced, or is replacing in this delivery.</summary>
+    /// <summary>The archived copies of versions that a correction has replaced, or is replacing in this delivery.</summary>
     public List<Delivery> FindOutdated(IReadOnlyList<Delivery> files)
     {
         if (_allowsDuplicates) return [];
         var names = _records.Values.SelectMany(record => record.AllNames()).ToHashSet();
-        var replacing = files.Where(file => !IsNew(file) && !HasSameHash(table, file)).Select(file => _records.GetValueOrDefault(file.Name));
-        var outdated = ByContent(FileRecords.Superseded(table).Where(old => old.AllNames().Any(names.Contains)).Concat(replacing.OfType<FileRecord>()));
-        return [.. files.Where(file => !names.Contains(file.Name) && KeysOf(file).SelectMany(key => outdated[key]).Any(old => Archives(file, old)))];
+        var replacing = files.Where(file => !IsNew(file) && !HasSameHash(table, file))
+            .Select(file => _records.GetValueOrDefault(file.Name));
+        var outdated = ByContent(
+            FileRecords.Superseded(table).Where(old => old.AllNames().Any(names.Contains)).Concat(replacing.OfType<FileRecord>()));
+        return [.. files.Where(file => !names.Contains(file.Name)
+            && KeysOf(file).SelectMany(key => outdated[key]).Any(old => Archives(file, old)))];
 
         static bool Archives(Delivery file, FileRecord old) => old.AllNames().Any(name => ArchiveNames.IsArchiveOf(file.Name, name));
     }
@@ -148,7 +154,8 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         private static bool AreOfOneRun(string path, string otherPath)
         {
             var (own, other) = (Path.GetFileName(path), Path.GetFileName(otherPath));
-            return own != other && DeltaPath.UuidOf(own) is { } run && run == DeltaPath.UuidOf(other) && WithoutDigits(own) == WithoutDigits(other);
+            return own != other && DeltaPath.UuidOf(own) is { } run && run == DeltaPath.UuidOf(other)
+                && WithoutDigits(own) == WithoutDigits(other);
 
             static string WithoutDigits(string name) => string.Concat(name.Where(character => !char.IsAsciiDigit(character)));
         }

@@ -23,7 +23,8 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
             if (table is null) return null;
             var matches = await MatchAsync(table, deliveries, ct);
             known = matches.Files;
-            return await ChangeAsync(table, matches, ct) is not { Added: [], Discarded: [], Transactions: [] } and var change ? change : null;
+            var change = await ChangeAsync(table, matches, ct);
+            return change is { Added: [], Discarded: [], Transactions: [] } ? null : change;
         }, ct);
         return known;
     }
@@ -32,13 +33,15 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
     {
         var matcher = MatcherOf(table, ct);
         var moves = await FindMovesAsync(table, deliveries, ct);
-        var unchanged = deliveries.Where(file => IsUnchanged(table, file)).Union(matcher.FindOutdated(deliveries)).Except(moves.Values).ToList();
+        var unchanged = deliveries.Where(file => IsUnchanged(table, file)).Union(matcher.FindOutdated(deliveries))
+            .Except(moves.Values).ToList();
         var zips = new Dictionary<Delivery, List<FileRecord>>();
         foreach (var zip in deliveries.Except([.. unchanged, .. moves.Values]))
         {
             // A file is in one place only, so a further copy of it is a duplicate.
             var taken = moves.Keys.Concat(zips.Values.SelectMany(records => records).Select(record => record.Name));
-            if (await matcher.FindPackedAsync(zip, ct) is { } packed && !packed.IntersectBy(taken, record => record.Name).Any()) zips[zip] = packed;
+            if (await matcher.FindPackedAsync(zip, ct) is { } packed && !packed.IntersectBy(taken, record => record.Name).Any())
+                zips[zip] = packed;
         }
 
         return new Matches(unchanged, moves, zips);
@@ -54,7 +57,8 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
     }
 
     private ContentMatcher MatcherOf(DeltaSnapshot table, CancellationToken ct) =>
-        new(table, async old => await Store.FindAsync(DatasetFolders.Container, $"{dataset}/{old.ZippedIn ?? old.ShownName()}", ct) is null);
+        new(table,
+            async old => await Store.FindAsync(DatasetFolders.Container, $"{dataset}/{old.ZippedIn ?? old.ShownName()}", ct) is null);
 
     private DeltaAdd Describe(Delivery file) => DeltaFiles.Describe(dataset, file.File);
 

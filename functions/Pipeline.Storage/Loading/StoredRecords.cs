@@ -28,7 +28,8 @@ internal static partial class StoredRecords
     public static List<DeltaTransaction> Replace(DeltaSnapshot? table, IEnumerable<FileRecord> current, IEnumerable<PastRecord> past)
     {
         HashSet<object> added = [.. current, .. past];
-        var removed = Stored(table).Where(stored => Parse(stored) is not { } known || !added.Remove(known)).Select(one => one.AppId).ToList();
+        var removed = Stored(table).Where(stored => Parse(stored) is not { } known || !added.Remove(known))
+            .Select(one => one.AppId).ToList();
         var ids = added.Select(record => (record is PastRecord ? PastPrefix : Prefix) + JsonSerializer.Serialize(record, s_json)).ToList();
         return
         [
@@ -55,7 +56,8 @@ internal static partial class StoredRecords
         }
     });
 
-    private static T? Parse<T>(DeltaTransaction stored, string prefix) => JsonSerializer.Deserialize<T>(stored.AppId.AsSpan(prefix.Length), s_json);
+    private static T? Parse<T>(DeltaTransaction stored, string prefix) =>
+        JsonSerializer.Deserialize<T>(stored.AppId.AsSpan(prefix.Length), s_json);
 
     // Version 1.5 recorded a move as a note.
     private static FileRecord WithReleasedMove(FileRecord file) => ReleasedMove().Match(file.Notes ?? "") is { Success: true } note

@@ -166,8 +166,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     {
         var archived = ContentMatcher.FindCorrected(table, files);
         if (archived.Find(file => file.IsUntracked) is not { } untracked) return archived.ConvertAll(file => file.Name);
-        throw new IncompatibleColumnsException($"'{untracked.ShownName()}' was loaded before a query rewrote '{table.Dataset}', so a correction "
-            + $"cannot replace its rows. Remove them with DELETE FROM {SqlText.Name(table.Dataset)} WHERE …, and deliver the file under a new name.");
+        throw new IncompatibleColumnsException($"'{untracked.ShownName()}' was loaded before a query rewrote '{table.Dataset}', "
+            + $"so a correction cannot replace its rows. Remove them with DELETE FROM {SqlText.Name(table.Dataset)} WHERE …, "
+            + "and deliver the file under a new name.");
     }
 
     // Parquet has no INTERVAL and the like. A converted file says what its columns were.

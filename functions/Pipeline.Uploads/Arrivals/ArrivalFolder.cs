@@ -80,7 +80,8 @@ internal sealed class ArrivalFolder
     public List<UnloadedEntry> ToEntries()
     {
         // An upload's client knows that its files are not loaded yet.
-        var copies = Ready.Where(file => !DatasetUploads.IsRenamed(file.Path)).Concat(Importing.Where(one => one.Note.IsCopy).Select(one => one.File));
+        var copies = Ready.Where(file => !DatasetUploads.IsRenamed(file.Path))
+            .Concat(Importing.Where(one => one.Note.IsCopy).Select(one => one.File));
         return [.. _unloaded.Values.UnionBy(Table is null ? [] : copies.Select(AsWaiting), entry => entry.Path)];
     }
 

@@ -94,7 +94,8 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
             var formerPaths = FormerPaths.Of(file.Path[(folder.Dataset.Length + 1)..]);
             foreach (var former in formerPaths)
             {
-                if (await IsGoneWithoutHashAsync($"{folder.Dataset}/{former}") && !await WasLoadedAsync(file.Path)) suspects.Add((file, former));
+                if (await IsGoneWithoutHashAsync($"{folder.Dataset}/{former}") && !await WasLoadedAsync(file.Path))
+                    suspects.Add((file, former));
             }
         }
 

@@ -10,7 +10,8 @@ internal static class NotifiedFiles
 
     /// <summary>Whether a file's fate does not depend on a writer's commit, or on a client that completes its upload.</summary>
     public static bool IsPlainCopy(string path) =>
-        ArrivalFolder.IsCandidate(path) && !DeltaPath.HasUuid(path) && !DatasetUploads.IsOfOtherWriter(path) && !DatasetUploads.IsRenamed(path);
+        ArrivalFolder.IsCandidate(path) && !DeltaPath.HasUuid(path) && !DatasetUploads.IsOfOtherWriter(path)
+            && !DatasetUploads.IsRenamed(path);
 
     /// <summary>Adds a file to its table's <see cref="UnloadedList"/>, unless the table has it or does not want it.</summary>
     public static async Task TryListAsync(DatasetCatalog catalog, ObjectInfo file, CancellationToken ct)

@@ -2,7 +2,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
 
-/// <summary>Looks up the files of a table that are noted or listed as not loaded, so that their cost does not grow with the folder.</summary>
+/// <summary>Looks up a table's files that have a note or an entry in its list, at a cost that does not grow with the folder.</summary>
 /// <remarks>A file that no notification has named is not among them. The next marker or sweep finds that one.</remarks>
 internal sealed class OpenFiles
 {
@@ -17,12 +17,14 @@ internal sealed class OpenFiles
         IObjectStore store, DeltaSnapshot table, UnloadedList stored, CancellationToken ct)
     {
         var entries = stored.Entries.Values.Where(entry => !Loaded.Contains((entry.Path, entry.ETag))).ToList();
-        if (!TableRules.IsMaintained(table) || entries.Exists(entry => entry.Cause is UnloadedCause.Missing or UnloadedCause.NameTooLong)) return null;
+        if (!TableRules.IsMaintained(table)) return null;
+        if (entries.Exists(entry => entry.Cause is UnloadedCause.Missing or UnloadedCause.NameTooLong)) return null;
         var notes = await store.ListAsync(DatasetFolders.Container, ImportReceipts.WaitingFolderOf(table.Dataset), ct)
             .Take(NotifiedFiles.MaxFiles).ToListAsync(ct);
         var paths = notes.Select(note => ImportReceipts.FileOfNote(note.Path)).Union(entries.Select(entry => entry.Path))
             .Union(Imported.Except(Loaded.Select(version => version.Path))).ToList();
-        if (paths.Count >= NotifiedFiles.MaxFiles || !paths.TrueForAll(path => NotifiedFiles.IsPlainCopy(path) && !HasTombstone(path))) return null;
+        if (paths.Count >= NotifiedFiles.MaxFiles) return null;
+        if (!paths.TrueForAll(path => NotifiedFiles.IsPlainCopy(path) && !HasTombstone(path))) return null;
         var receipts = paths.Where(TableFile.MayBe).Select(ImportReceipts.DonePathOf);
         var found = await Concurrent.SelectAsync([.. paths, .. receipts], path => store.FindAsync(DatasetFolders.Container, path, ct), ct);
         return found.OfType<ObjectInfo>().Concat(notes).ToDictionary(file => file.Path, StringComparer.Ordinal);

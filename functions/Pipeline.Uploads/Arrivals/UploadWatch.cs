@@ -44,7 +44,8 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         // The note shows that the file is new, even if its time is old. Spark's files get theirs once they are committed.
         var needsNote = ArrivalFolder.IsCandidate(path) && TableFile.Is(path) && !CommitManifests.IsOfSpark(path) && receipts.CanNote(path);
         if (needsNote && !await receipts.NoteAsync(path, cancellationToken)) return;
-        if (file is { IsRestored: false } && receipts.CanNote(path)) await NotifiedFiles.TryListAsync(writer.Catalog, file, cancellationToken);
+        if (file is { IsRestored: false } && receipts.CanNote(path))
+            await NotifiedFiles.TryListAsync(writer.Catalog, file, cancellationToken);
         await SignalAsync(client, path[..slash], EndsUpload(path), cancellationToken);
     }
 
@@ -77,7 +78,8 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
             return;
         }
         var input = isLast is null ? dataset + AfterPause : dataset;
-        await context.CallActivityAsync(nameof(CloseUpload), input, TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromSeconds(1), 2)));
+        await context.CallActivityAsync(
+            nameof(CloseUpload), input, TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromSeconds(1), 2)));
 
         // A blob's trigger may run after that of the marker, and its file then be noted too late for this closing.
         if (context.WaitForExternalEvent<bool>(Uploaded).IsCompleted)
@@ -95,7 +97,8 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         try
         {
             var loader = new ArrivalLoader(writer.Catalog, writer.Tables, receipts);
-            var closing = isAfterPause ? loader.CommitNotifiedAsync(dataset, cancellationToken) : loader.CommitAsync(dataset, cancellationToken);
+            var closing = isAfterPause
+                ? loader.CommitNotifiedAsync(dataset, cancellationToken) : loader.CommitAsync(dataset, cancellationToken);
             if (await closing is not { } folder) return;
             // The import tells of the upload when it is done.
             if (!await imports.RequestAsync(folder, cancellationToken))

@@ -62,7 +62,8 @@ internal sealed class ImportCommitter(
         var table = await tables.FindLogAsync(plan.Dataset, ct);
         var logged = table?.LoggedObjects() ?? [];
         var uncommitted = deliveries.Where((_, i) => !logged.Contains(FirstPartOf(sources[i]))).ToList();
-        var known = (await new KnownContent(catalog, tables, plan.Dataset).SettleAsync(table, uncommitted, ct)).Select(file => file.File.Path);
+        var known = (await new KnownContent(catalog, tables, plan.Dataset).SettleAsync(table, uncommitted, ct))
+            .Select(file => file.File.Path);
         _known.UnionWith(sources.IntersectBy(known, file => file.Path));
         if (sources.Except(_known).ToArray() is { Length: > 0 } others) await CommitAsync(others, deliveries, ct);
     }
@@ -149,7 +150,8 @@ internal sealed class ImportCommitter(
         if (_sources.Count == plan.Files.Count) return;
         var logged = (await tables.FindLogAsync(plan.Dataset, ct))?.LoggedObjects() ?? [];
         var targets = from file in plan.Files.Except(_sources)
-            from part in Enumerable.Range(0, file.Parts).Select(part => new ImportPart(run.JobId, run.Run, _numbers[file.Path], part)).Union(PartsOf(file))
+            from part in Enumerable.Range(0, file.Parts).Select(part => new ImportPart(run.JobId, run.Run, _numbers[file.Path], part))
+                .Union(PartsOf(file))
             select part.Target(file.Path);
         await Concurrent.ForEachAsync(targets.Except(logged), path => Store.DeleteAsync(DatasetFolders.Container, path, ct), ct);
     }

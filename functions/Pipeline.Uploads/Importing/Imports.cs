@@ -79,8 +79,9 @@ public sealed class Imports(ImportReceipts receipts, JobService jobs, IObjectSto
     // One request is enough for a note that has not changed since the inspection.
     private async Task<bool> AssignAsync(ArrivalFolder folder, ObjectInfo file, string batch, CancellationToken ct)
     {
+        var stored = folder.Objects.GetValueOrDefault(ImportReceipts.WaitingPathOf(file.Path));
         if (folder.Notes.GetValueOrDefault(file.Path) is { } note
-            && await receipts.TryWriteAsync(file.Path, note.StartedBy(batch, file), folder.Objects[ImportReceipts.WaitingPathOf(file.Path)].ETag, ct))
+            && await receipts.TryWriteAsync(file.Path, note.StartedBy(batch, file), stored!.ETag, ct))
             return true;
         return await receipts.NoteAsync(file.Path, ct) && await receipts.NoteStartAsync(file, batch, ct);
     }

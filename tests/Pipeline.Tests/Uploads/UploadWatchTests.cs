@@ -17,8 +17,10 @@ public class UploadWatchTests
     public UploadWatchTests()
     {
         _context.Setup(c => c.ContinueAsNew(Dataset, true)).Callback(() => _log.Add("again"));
-        _context.Setup(c => c.CallActivityAsync(It.Is<TaskName>(n => n.Name == nameof(UploadWatch.CloseUpload)), It.IsAny<object>(), It.IsAny<TaskOptions>()))
-            .Callback((TaskName _, object input, TaskOptions _) => _log.Add(Dataset.Equals(input) ? "close" : $"close {input}")).Returns(Task.CompletedTask);
+        _context.Setup(c => c.CallActivityAsync(
+            It.Is<TaskName>(n => n.Name == nameof(UploadWatch.CloseUpload)), It.IsAny<object>(), It.IsAny<TaskOptions>()))
+            .Callback((TaskName _, object input, TaskOptions _) => _log.Add(Dataset.Equals(input) ? "close" : $"close {input}"))
+                .Returns(Task.CompletedTask);
     }
 
     [Fact]

@@ -42,7 +42,7 @@ internal sealed record FileFindings(string? Hash)
 
     public static Delivery Read(DatasetFile file) => new(file.Object, Of(file.Footer));
 
-    /// <summary>The deliveries of several files, by name. Files that were uploaded as Parquet are hashed now, as copied blobs are.</summary>
+    /// <summary>The deliveries of several files, by name. Uploaded Parquet files are hashed now, as copied blobs are.</summary>
     public static async Task<Dictionary<string, Delivery>> ReadAllAsync(
         DatasetCatalog catalog, IReadOnlyList<DatasetFile> files, CancellationToken ct)
     {
@@ -87,7 +87,8 @@ internal sealed record FileFindings(string? Hash)
         {
             var found = json is null ? null : JsonSerializer.Deserialize<FileFindings>(json, StoredJson.Options);
             var isWhole = found is { Warnings: [], Defects: { } defects, Changes: { } changes } && defects.All(defect => defect is not null)
-                && changes.All(cells => cells?.Column is not null) && found.Members?.All(one => one is { Name: not null, Hash: not null }) != false;
+                && changes.All(cells => cells?.Column is not null)
+                && found.Members?.All(one => one is { Name: not null, Hash: not null }) != false;
             return isWhole ? found : null;
         }
         catch (JsonException)

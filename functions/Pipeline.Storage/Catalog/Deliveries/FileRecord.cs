@@ -74,6 +74,9 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
 /// <param name="At">When it was loaded.</param>
 internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 {
+    /// <summary>The <see cref="Version"/> of a record that is made long after its file was loaded.</summary>
+    public const long EarlierVersion = -1;
+
     private const int MaxNotesLength = 200;
     private const int MaxChanges = 20;
     private const int MaxFormerNames = 8;

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Pipeline.Storage;
 
-/// <summary>A table's ledger: a <see cref="FileRecord"/> for each file that counts, and a <see cref="PastRecord"/> for each that did.</summary>
+/// <summary>A table's ledger: a <see cref="FileRecord"/> for each file, and a <see cref="PastRecord"/> for each earlier version.</summary>
 /// <remarks>
 /// A record is the id of a Delta application transaction: the only state per key that commits with the rows, and that every engine's
 /// checkpoint retains. A negative version removes the record. A writer states the current records, and the history follows from that.
@@ -64,7 +64,7 @@ internal static class FileRecords
             var earlier = record.AllNames().Select(ended.GetValueOrDefault).LastOrDefault(old => IsSameVersion(old, record));
             if (earlier is not null) ended.Remove(earlier.Name);
             else newNames.Add(record.Name);
-            current.Add(earlier is null ? record with { Version = version } : record);
+            current.Add(earlier is null && record.Version != FileRecord.EarlierVersion ? record with { Version = version } : record);
         }
 
         var past = ended.Values.Select(old => new PastRecord(old, old.AllNames().Any(newNames.Contains), version));
@@ -113,7 +113,10 @@ internal static class FileRecords
         return [.. parts.SelectMany(some => some).Where(part => part.Name is not null).GroupBy(part => part.Name!).Select(RecordOf)];
 
         FileRecord RecordOf(IGrouping<string, UploadPart> same) => Of(table).GetValueOrDefault(same.Key) ?? new FileRecord(
-            same.Key, same.Sum(part => part.Rows), DateTimeOffset.FromUnixTimeMilliseconds(same.Max(part => part.ModificationTime)));
+            same.Key, same.Sum(part => part.Rows), DateTimeOffset.FromUnixTimeMilliseconds(same.Max(part => part.ModificationTime)))
+        {
+            Version = FileRecord.EarlierVersion,
+        };
     }
 
     /// <summary>The delivered files that a table has rows of, and knows by name only.</summary>
@@ -123,7 +126,7 @@ internal static class FileRecords
         return loaded.Where(file => file.Hash is null).DistinctBy(NameOf).ToDictionary(NameOf);
     }
 
-    /// <summary>The actions that remove some values from the ledger. Only a file that still has rows keeps a name with one of them.</summary>
+    /// <summary>The actions that remove some values from the ledger. Only a file that still has rows keeps such a name.</summary>
     public static async Task<List<DeltaTransaction>> EraseAsync(
         IObjectStore store, DeltaSnapshot table, IReadOnlyList<string> values, CancellationToken ct)
     {

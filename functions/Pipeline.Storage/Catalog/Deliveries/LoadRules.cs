@@ -102,7 +102,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         if (loss is null || _options.MissingColumns != LoadPolicy.Reject) return described;
         throw Rejected(record, loss.Kind == ReadDefectKind.TruncatedRow
             ? "lacks values in its last row, so it may be truncated. Deliver the whole file."
-            : $"lacks values. {loss.Describe()} Deliver a corrected file, or run {LoadOptions.Statement(dataset, "missing_columns", "warn")}.");
+            : $"lacks values. {loss.Describe()} Deliver a corrected file, "
+                + $"or run {LoadOptions.Statement(dataset, "missing_columns", "warn")}.");
     }
 
     private Delivery FindingsOf(string name, DatasetFile file)

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Pipeline.Storage;
 
-/// <summary>The stored list of the files in a dataset's folder that wait or cannot be loaded. It exists only while there are some.</summary>
+/// <summary>The list of the files in a dataset's folder that wait or cannot be loaded. It exists only while there are some.</summary>
 /// <remarks>Its first line is a summary, so that a query's warning costs the same for any number of files. Each further line is an entry.
 /// It lies in the dataset's folder, and so follows the dataset's policy.</remarks>
 /// <param name="Dataset">The dataset.</param>
@@ -24,7 +24,8 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
     {
         var stored = await store.FindAsync(DatasetFolders.Container, PathOf(dataset), ct);
         var entries = stored is null ? [] : (await ReadLinesAsync(store, dataset, limit, ct)).Entries;
-        return entries.Count >= limit ? null : new(dataset, stored?.ETag, entries.ToDictionary(entry => entry.Path, StringComparer.Ordinal));
+        if (entries.Count >= limit) return null;
+        return new UnloadedList(dataset, stored?.ETag, entries.ToDictionary(entry => entry.Path, StringComparer.Ordinal));
     }
 
     /// <summary>The number of files that cannot be loaded, and the first of them. Failures come before files that await a commit.</summary>
@@ -78,7 +79,8 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
         added.Count == 0 ? Task.CompletedTask : UpdateAsync(store, dataset, stored => added.UnionBy(stored, entry => entry.Path), ct);
 
     /// <summary>The entry that keeps this very version of a file out; null if there is none.</summary>
-    public UnloadedEntry? Find(ObjectInfo file) => Entries.TryGetValue(file.Path, out var entry) && entry.ETag == file.ETag && !entry.IsWaiting ? entry : null;
+    public UnloadedEntry? Find(ObjectInfo file) =>
+        Entries.TryGetValue(file.Path, out var entry) && entry.ETag == file.ETag && !entry.IsWaiting ? entry : null;
 
     /// <summary>Stores other entries, unless they are the same. Returns false if the list has changed since it was read.</summary>
     public async Task<bool> TryReplaceAsync(IObjectStore store, IReadOnlyList<UnloadedEntry> entries, CancellationToken ct)

@@ -27,7 +27,7 @@ public sealed class DeliveryCostTests(ITestOutputHelper output)
         Assert.Equal(early.Sum(request => request.Listed.Count), late.Sum(request => request.Listed.Count));
         Assert.InRange(late.Count(request => request.IsOfDatasets), 1, 64);
 
-        var rejected = await DeliverAsync("north/bad.csv", "3,none");
+        var rejected = await DeliverAsync("north/bad.csv", "3,VOID");
         Assert.InRange(rejected.Sum(request => request.Listed.Count), 0, 20);
         Assert.Equal("north/bad.csv", Assert.Single((await folder.DescribeAsync()).Unloaded!).Path);
 
@@ -67,12 +67,14 @@ public sealed class DeliveryCostTests(ITestOutputHelper output)
         var records = new List<FileRecord>();
         foreach (var name in Enumerable.Range(0, files).Select(number => $"north/{number}.csv"))
         {
-            var blob = await cluster.Storage.Objects.WriteAsync(DatasetFolders.Container, $"sales/{name}", Stream.Null, WriteCondition.None, default);
+            var blob = await cluster.Storage.Objects.WriteAsync(
+                DatasetFolders.Container, $"sales/{name}", Stream.Null, WriteCondition.None, default);
             await receipts.CloseAsync(blob.Path, new Pipeline.Uploads.ImportedFile(blob.ETag), default);
             records.Add(new FileRecord(Delivery.NameOf(blob.Path), Rows: 1, blob.LastModified) { Hash = ContentHash.Of(name) });
         }
 
         await cluster.AnyHost().Get<TableCommitter>().CommitAsync(
-            "sales", table => new TableChange("WRITE") { Transactions = FileRecords.ReplaceAll(table, FileRecords.After(table, [], records)) }, default);
+            "sales", table => new TableChange("WRITE")
+                { Transactions = FileRecords.ReplaceAll(table, FileRecords.After(table, [], records)) }, default);
     }
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
@@ -107,7 +108,8 @@ public sealed class LedgerTests(SharedCluster shared) : IClassFixture<SharedClus
         await shared.Cluster.AnyHost().Get<TableCommitter>().CommitAsync("released", table =>
         {
             var hash = FileRecords.Of(table).Values.Single().Hash;
-            var id = $$"""pipeline.delivery:{"name":"archive/03-02.csv.parquet","rows":1,"at":"2026-03-02T10:00:00+00:00","hash":"{{hash}}","""
+            var id =
+                $$"""pipeline.delivery:{"name":"archive/03-02.csv.parquet","rows":1,"at":"2026-03-02T10:00:00+00:00","hash":"{{hash}}","""
                 + """ "notes":"Moved from \u002703-02.csv\u0027."}""";
             return new TableChange("WRITE") { Transactions = [.. StoredRecords.Replace(table, [], []), new() { AppId = id, Version = 1 }] };
         }, default);
@@ -116,6 +118,21 @@ public sealed class LedgerTests(SharedCluster shared) : IClassFixture<SharedClus
         await folder.DeliverAsync("03-02.csv", Corrected);
 
         await AssertHealthyAsync("released", 90);
+    }
+
+    // Version 1.5 stored only this hash. With another one, each of its files would seem corrected when its metadata changes.
+    [Fact]
+    public async Task Hash_OfTextWithOtherLineEndsAndOfAZip_IsThatOfVersion15()
+    {
+        var (dos, local) = (First.ReplaceLineEndings("\r\n"), Path.Combine(shared.Cluster.Lake, "hashed"));
+        (string Name, byte[] File, string Content)[] files =
+            [("a.csv", Encoding.UTF8.GetBytes(dos), dos), ("a.zip", DeliveryFolder.Zip(dos, Other), dos + Other)];
+        foreach (var (name, file, content) in files)
+        {
+            await File.WriteAllBytesAsync(local, file);
+            var released = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(content)))[..32];
+            Assert.Equal(released, (await ContentHash.OfFileAsync(local, name, default)).Hash);
+        }
     }
 
     [Theory]

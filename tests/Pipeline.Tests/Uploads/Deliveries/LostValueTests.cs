@@ -31,14 +31,16 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
         await _session.RunAsync("alter table losses set (missing_columns = 'reject')");
         await folder.DeliverAsync("east/cut.csv", "shop,n,amount\n4,1\n4,2,20\n");
         Assert.Equal("0", await _session.RunAsync("select count(*) from losses where shop = 4"));
-        Assert.Contains((await folder.QueryAsync("from losses")).Warnings!, text => text.Contains("'east/cut.csv'", StringComparison.Ordinal));
+        Assert.Contains(
+            (await folder.QueryAsync("from losses")).Warnings!, text => text.Contains("'east/cut.csv'", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task UploadAndCopyInto_WithARowCutInTheMiddle_AreFlagged()
     {
         const string Cut = "shop,amount\n1\n2,20\n";
-        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(shared.Cluster.Lake, "cuts")).FullName, "a.csv"), Cut);
+        await File.WriteAllTextAsync(
+            Path.Combine(Directory.CreateDirectory(Path.Combine(shared.Cluster.Lake, "cuts")).FullName, "a.csv"), Cut);
         await _session.RunAsync("create table cuts (shop int, amount int)", "copy into cuts from 'lake:cuts'");
         using var body = new ByteArrayContent(Encoding.UTF8.GetBytes($"{Cut}3,30\n"));
         await shared.Cluster.AnyHost().SendContentAsync(HttpMethod.Put, "datasets/cuts/files/b.csv?wait=1", body);

@@ -55,7 +55,8 @@ internal sealed class ShopModel(DeliveryFolder folder, ClusterSession session, R
             Mishap.Moved => MoveAsync(file, $"archive/{file.Name}"),
             Mishap.Compressed => MoveAsync(file, file.IsCompressed ? file.Name[..^3] : $"{file.Name}.gz"),
             Mishap.Duplicated => DuplicateAsync(file with { Name = $"copy of {file.Name}" }),
-            Mishap.DuplicatedWithCrLf => DuplicateAsync(file with { Name = $"{file.Shop}-dos.csv", Text = file.Text.ReplaceLineEndings("\r\n") }),
+            Mishap.DuplicatedWithCrLf =>
+                DuplicateAsync(file with { Name = $"{file.Shop}-dos.csv", Text = file.Text.ReplaceLineEndings("\r\n") }),
             Mishap.DuplicatedInAZip => DuplicateInZipAsync(file),
             Mishap.Zipped => ZipAsync(file),
             Mishap.CorrectedAfterArchiving => ArchiveAndCorrectAsync(file),

@@ -30,6 +30,8 @@ public sealed class UnhashedFileTests(SharedCluster shared) : IClassFixture<Shar
 
         Assert.Equal("1:11 2:20", await _session.RunAsync("from hashed"));
         Assert.Equal("b.csv:loaded done/2026-11.csv:loaded", await folder.StatesAsync());
+        Assert.Equal("0", await _session.RunAsync(
+            "select count(added_in_version) from information_schema.files where table_name = 'hashed'"));
     }
 
     [Fact]
@@ -121,7 +123,8 @@ public sealed class UnhashedFileTests(SharedCluster shared) : IClassFixture<Shar
     private async Task RemoveRecordsAsync(string table)
     {
         var tables = shared.Cluster.AnyHost().Services.GetRequiredService<TableCommitter>();
-        await tables.CommitAsync(table, latest => new TableChange("WRITE") { Transactions = StoredRecords.Replace(latest, [], []) }, default);
+        await tables.CommitAsync(
+            table, latest => new TableChange("WRITE") { Transactions = StoredRecords.Replace(latest, [], []) }, default);
         await new ArrivalState(shared.Cluster.Storage.Objects).DeleteAsync("datasets", default);
     }
 }

@@ -76,8 +76,8 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
 
         if (_fences > 0) report.Add($"Skipped {ReadReport.Plural(_fences, "line")} with only a Markdown fence.");
         if (_shortRows > 0) report.Add($"Filled {ReadReport.Plural(_shortRows, "row")} with nulls, for lack of values at the end.");
-        if (_shortRows > 0 && !dialect.QuotesStrings)
-            report.Add(new ReadDefect(_isShort && _shortRows == 1 ? ReadDefectKind.TruncatedRow : ReadDefectKind.ShortRows, _missingValues));
+        var kind = _isShort && _shortRows == 1 ? ReadDefectKind.TruncatedRow : ReadDefectKind.ShortRows;
+        if (_shortRows > 0 && !dialect.QuotesStrings) report.Add(new ReadDefect(kind, _missingValues));
     }
 
     /// <inheritdoc/>
