@@ -350,6 +350,8 @@
       href: internals/shuffles.md
     - name: Commits
       href: internals/commits.md
+    - name: How files are loaded
+      href: internals/loading.md
     - name: Stored objects
       href: internals/stored-objects.md
     - name: How streams run
