@@ -48,6 +48,33 @@ public sealed class LedgerTests(SharedCluster shared) : IClassFixture<SharedClus
     }
 
     [Theory]
+    [InlineData("moved_first", true)]
+    [InlineData("moved_with_it", false)]
+    public async Task ArchivedParquetFile_ThatIsCorrected_CountsOnce_ByNotificationsAlone(string table, bool isMoveSeenFirst)
+    {
+        var folder = await CreateAsync(table);
+        var (first, corrected) = (await ParquetAsync(100), await ParquetAsync(90));
+        await NotifyAsync("03-02.parquet", first);
+        await folder.LoadNotifiedAsync();
+        await folder.DeleteBlobAsync("03-02.parquet");
+        await NotifyAsync("archive/03-02.parquet", first);
+        if (isMoveSeenFirst) await folder.LoadNotifiedAsync();
+
+        await NotifyAsync("03-02.parquet", corrected);
+        await folder.LoadNotifiedAsync();
+        await AssertHealthyAsync(table, 90);
+
+        await folder.LoadAsync();
+        await AssertHealthyAsync(table, 90);
+
+        async Task NotifyAsync(string name, byte[] content)
+        {
+            await folder.CopyAsync(name, content);
+            await folder.NotifyAsync(name);
+        }
+    }
+
+    [Theory]
     [InlineData("rotated", "today.csv", "archive/2026-03-02.csv", false)]
     [InlineData("undated", "sales.csv", "archive/sales.csv", true)]
     [LongData("renamed", "03-02.csv", "03-02-old.csv", true)]
@@ -165,6 +192,14 @@ public sealed class LedgerTests(SharedCluster shared) : IClassFixture<SharedClus
     {
         await _session.RunAsync($"create table {table} (shop int, amount int) with (duplicates = 'reject')");
         return new DeliveryFolder(shared.Cluster, table);
+    }
+
+    private Task<byte[]> ParquetAsync(int amount)
+    {
+        using var duck = new Tests.Storage.DuckDb();
+        var local = Path.Combine(shared.Cluster.Lake, "rows.parquet");
+        duck.Write($"select 1 as shop, {amount} as amount", local);
+        return File.ReadAllBytesAsync(local);
     }
 
     private async Task AssertHealthyAsync(string table, int total)
