@@ -83,7 +83,7 @@ public sealed class DatasetWriter(
             findings = findings.WithKeyedHash(await _pseudonyms.KeyAsync(hash, ct));
         }
 
-        if (parquet is not null) await findings.WriteAsync(parquet, ct);
+        if (parquet is not null) await UploadFindings.WriteAsync(findings, parquet, ct);
         await using var file = parquet is null ? received : PortableFile.OpenRead(parquet);
         target = DatasetFolders.DataName(target);
         var footer = await FooterReader.ReadAsync(file.Name, name: target, ct);

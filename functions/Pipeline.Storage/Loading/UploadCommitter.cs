@@ -62,7 +62,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         var columns = WithOriginalTypes(await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct), files);
         var described = files.Select(file => DeltaFiles.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
             .ToList();
-        var uploads = HashesFiles ? await FileFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct) : Imports;
+        var uploads = HashesFiles ? await UploadFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct) : Imports;
         DeltaSnapshot? before = null;
         var rowsRemoved = 0L;
         var after = await tables.CommitAsync(dataset, ChangeAsync, ct, replacesAll: replace);

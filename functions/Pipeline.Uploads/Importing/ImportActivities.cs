@@ -77,7 +77,9 @@ public sealed class ImportActivities(
         var isOfCopies = batch is not null || (!replace && waiting.Count > 0 && waiting.TrueForAll(one => one.Note.IsCopy));
         var plan = new ImportPlan(dataset, replace, files)
         {
-            IsOfCopies = isOfCopies, HasTable = table is not null, Revision = LoadOptions.RevisionOf(table),
+            IsOfCopies = isOfCopies,
+            HasTable = table is not null,
+            Revision = LoadOptions.RevisionOf(table),
         };
         plan = await plans.WriteAsync(run, plan, cancellationToken);
         return plan is { Files.Count: 0, IsOfCopies: false }

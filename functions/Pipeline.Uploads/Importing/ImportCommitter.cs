@@ -107,6 +107,10 @@ internal sealed class ImportCommitter(
         return parts.Select(part => new ImportPart(run.JobId, run.Run, _numbers[file.Path], part));
     }
 
+    // A file that was read as a whole may have been read in parts before.
+    private IEnumerable<ImportPart> AllPartsOf(ImportFile file) =>
+        Enumerable.Range(0, file.Parts).Select(part => new ImportPart(run.JobId, run.Run, _numbers[file.Path], part)).Union(PartsOf(file));
+
     private string FirstPartOf(ImportFile file) => PartsOf(file).First().Target(file.Path);
 
     private ImportOutcome Summarize(List<string> rejected)
@@ -149,10 +153,7 @@ internal sealed class ImportCommitter(
     {
         if (_sources.Count == plan.Files.Count) return;
         var logged = (await tables.FindLogAsync(plan.Dataset, ct))?.LoggedObjects() ?? [];
-        var targets = from file in plan.Files.Except(_sources)
-            from part in Enumerable.Range(0, file.Parts).Select(part => new ImportPart(run.JobId, run.Run, _numbers[file.Path], part))
-                .Union(PartsOf(file))
-            select part.Target(file.Path);
+        var targets = plan.Files.Except(_sources).SelectMany(AllPartsOf, (file, part) => part.Target(file.Path));
         await Concurrent.ForEachAsync(targets.Except(logged), path => Store.DeleteAsync(DatasetFolders.Container, path, ct), ct);
     }
 }

@@ -267,7 +267,7 @@ public sealed class TableCommitter(
         var folder = await catalog.FindAsync(dataset, ct);
         if (folder.Version is not null) return;
         var files = await catalog.LoadAsync(folder.Files, ct);
-        var rules = new LoadRules(dataset, null, time.GetUtcNow()) { Uploads = await FileFindings.ReadAllAsync(catalog, files, ct) };
+        var rules = new LoadRules(dataset, null, time.GetUtcNow()) { Uploads = await UploadFindings.ReadAllAsync(catalog, files, ct) };
         await AdoptAsync(dataset, before, folder, rules.Adopt(files), ct);
     }
 

@@ -137,13 +137,17 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
         var defects = findings.Defects.Select(FileDefect.Of).Append(ofColumns).OfType<FileDefect>().ToList();
         var described = this with
         {
-            Hash = findings.Hash, TextHash = findings.TextHash, Members = findings.Members, Defects = defects.Count > 0 ? defects : null,
+            Hash = findings.Hash,
+            TextHash = findings.TextHash,
+            Members = findings.Members,
+            Defects = defects.Count > 0 ? defects : null,
         };
         if (ContentHash.IsKeyed(findings.Hash)) return described;
         var notes = string.Concat(FirstSentences(findings.Warnings).EnumerateRunes().Take(MaxNotesLength));
         return described with
         {
-            Notes = notes.Length > 0 ? notes : null, Changes = findings.Changes.Count > 0 ? [.. findings.Changes.Take(MaxChanges)] : null,
+            Notes = notes.Length > 0 ? notes : null,
+            Changes = findings.Changes.Count > 0 ? [.. findings.Changes.Take(MaxChanges)] : null,
         };
     }
 
@@ -186,7 +190,11 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
         this with
         {
             Hash = Hash is null ? null : ContentHash.Keyed(ring, Hash),
-            TextHash = null, Members = null, ChangedHash = null, Notes = null, Changes = null,
+            TextHash = null,
+            Members = null,
+            ChangedHash = null,
+            Notes = null,
+            Changes = null,
         };
 
     /// <summary>The same for a file behind a connection, whose path may name a person, and is nowhere else in the log.</summary>

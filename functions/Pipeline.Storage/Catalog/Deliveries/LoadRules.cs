@@ -108,7 +108,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
 
     private Delivery FindingsOf(string name, DatasetFile file)
     {
-        var inFooter = FileFindings.Read(file);
+        var inFooter = UploadFindings.Read(file);
         // In a plain folder, a converted upload looks like a copied blob.
         if (table is null && inFooter.Hash is not null && RowOrigins.AsUploaded(name) != name) return inFooter;
         return Copies.GetValueOrDefault(name) ?? Uploads.GetValueOrDefault(name) ?? inFooter;

@@ -99,9 +99,9 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
         var local = await DownloadAsync(store, file.Container, file.Path, folder, ct);
         var parquet = await ReplaceAsync(local, file.Path, columns, folder, ct);
         var findings = DatasetUploads.IsRenamed(file.Path)
-            ? FileFindings.Of(await FooterReader.ReadAsync(local, file.Path, ct)) : FileFindings.None;
+            ? UploadFindings.Of(await FooterReader.ReadAsync(local, file.Path, ct)) : FileFindings.None;
         var hash = await KeyAsync(findings.Hash ?? (await ContentHash.OfFileAsync(local, file.Path, ct)).Hash!, ct);
-        await findings.WithKeyedHash(hash).WriteAsync(parquet, ct);
+        await UploadFindings.WriteAsync(findings.WithKeyedHash(hash), parquet, ct);
         await using var replaced = PortableFile.OpenRead(parquet);
         return await store.WriteAsync(file.Container, target, replaced, WriteCondition.None, ct);
     }

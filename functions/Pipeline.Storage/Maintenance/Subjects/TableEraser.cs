@@ -208,7 +208,8 @@ public sealed class TableEraser
         {
             await _tables.CommitAsync(dataset, async now => now is null ? null : new TableChange("OPTIMIZE")
             {
-                DataChange = false, Transactions = await FileRecords.EraseAsync(_store, now, values, ct),
+                DataChange = false,
+                Transactions = await FileRecords.EraseAsync(_store, now, values, ct),
             }, ct);
         }
 

@@ -2,10 +2,8 @@ using System.Text.Json;
 
 namespace Pipeline.Storage;
 
-/// <summary>What reading a file has shown. The findings travel to the commit that makes the file's <see cref="FileRecord"/>.</summary>
-/// <remarks>Those of an import are in its job's folder, and those of an upload in the footer of its Parquet file.</remarks>
-/// <param name="Hash">The file's <see cref="ContentHash"/>; null if none is recorded.</param>
-internal sealed record FileFindings(string? Hash)
+/// <summary>Stores the <see cref="FileFindings"/> of a converted upload in its Parquet footer, as any instance may commit it.</summary>
+internal static class UploadFindings
 {
     private const string HashKey = "pipeline.contentHash";
     private const string FindingsKey = "pipeline.findings";
@@ -14,30 +12,14 @@ internal sealed record FileFindings(string? Hash)
     private static readonly (string Key, ReadDefectKind Kind)[] s_releasedKeys =
         [("pipeline.truncatedRow", ReadDefectKind.TruncatedRow), ("pipeline.subtotals", ReadDefectKind.Subtotals)];
 
-    public static FileFindings None { get; } = new(Hash: null);
-
-    /// <inheritdoc cref="ReadReport.Notes"/>
-    public IReadOnlyList<string> Warnings { get; init; } = [];
-
-    /// <inheritdoc cref="ReadReport.Defects"/>
-    public IReadOnlyList<ReadDefect> Defects { get; init; } = [];
-
-    /// <inheritdoc cref="ReadReport.ChangedCells"/>
-    public IReadOnlyList<ChangedCells> Changes { get; init; } = [];
-
-    /// <inheritdoc cref="FileRecord.TextHash"/>
-    public string? TextHash { get; init; }
-
-    /// <inheritdoc cref="FileRecord.Members"/>
-    public IReadOnlyList<ZipMember>? Members { get; init; }
-
     /// <summary>The findings in the footer of a converted upload.</summary>
     public static FileFindings Of(ParquetFooter footer)
     {
         var metadata = footer.Metadata.ToLookup(entry => entry.Key, entry => entry.Value);
         var hash = metadata[HashKey].FirstOrDefault(ContentHash.IsValid);
         var released = s_releasedKeys.Where(defect => metadata.Contains(defect.Key)).Select(defect => new ReadDefect(defect.Kind));
-        return (Parse(metadata[FindingsKey].FirstOrDefault()) ?? None with { Defects = [.. released] }) with { Hash = hash };
+        var found = Parse(metadata[FindingsKey].FirstOrDefault()) ?? FileFindings.None with { Defects = [.. released] };
+        return found with { Hash = hash };
     }
 
     public static Delivery Read(DatasetFile file) => new(file.Object, Of(file.Footer));
@@ -59,24 +41,12 @@ internal sealed record FileFindings(string? Hash)
         }
     }
 
-    /// <summary>These findings with those of the file's reader.</summary>
-    public FileFindings With(ReadReport report) => this with
-    {
-        Warnings = report.Notes,
-        Defects = report.Defects,
-        Changes = report.ChangedCells,
-        Members = Members?.Zip(report.MemberRows, (member, rows) => member with { Rows = rows }).ToList(),
-    };
-
-    /// <summary>The findings for a pseudonymised table, which stores no plain hash and no name of a zip's member.</summary>
-    public FileFindings WithKeyedHash(string keyedHash) => this with { Hash = keyedHash, TextHash = null, Members = null };
-
     /// <summary>Adds the findings to the footer of a local Parquet file, without the notes on its layout.</summary>
-    public Task WriteAsync(string parquet, CancellationToken ct)
+    public static Task WriteAsync(FileFindings found, string parquet, CancellationToken ct)
     {
-        List<(string, string)> entries = Hash is null ? [] : [(HashKey, Hash)];
-        if (Defects.Count + Changes.Count > 0 || TextHash is not null || Members is not null)
-            entries.Add((FindingsKey, JsonSerializer.Serialize(this with { Hash = null, Warnings = [] }, StoredJson.Options)));
+        List<(string, string)> entries = found.Hash is null ? [] : [(HashKey, found.Hash)];
+        if (found.Defects.Count + found.Changes.Count > 0 || found.TextHash is not null || found.Members is not null)
+            entries.Add((FindingsKey, JsonSerializer.Serialize(found with { Hash = null, Warnings = [] }, StoredJson.Options)));
         return FooterMetadata.AddAsync(parquet, entries, ct);
     }
 
@@ -96,14 +66,4 @@ internal sealed record FileFindings(string? Hash)
             return null;
         }
     }
-}
-
-/// <summary>One of the files of a zip that has several.</summary>
-/// <param name="Name">Its path in the zip.</param>
-/// <param name="Hash">The <see cref="ContentHash"/> of its bytes.</param>
-/// <param name="TextHash">See <see cref="FileRecord.TextHash"/>.</param>
-internal sealed record ZipMember(string Name, string Hash, string? TextHash = null)
-{
-    /// <summary>The rows that it had; 0 if it was only hashed.</summary>
-    public long Rows { get; init; }
 }

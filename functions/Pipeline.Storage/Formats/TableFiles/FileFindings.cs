@@ -1,0 +1,46 @@
+namespace Pipeline.Storage;
+
+/// <summary>What reading a file has shown. The findings travel to the commit that makes the file's <see cref="FileRecord"/>.</summary>
+/// <remarks>Those of an import are in its job's folder, and those of an upload in the footer of its Parquet file.</remarks>
+/// <param name="Hash">The file's <see cref="ContentHash"/>; null if none is recorded.</param>
+internal sealed record FileFindings(string? Hash)
+{
+    public static FileFindings None { get; } = new(Hash: null);
+
+    /// <inheritdoc cref="ReadReport.Notes"/>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <inheritdoc cref="ReadReport.Defects"/>
+    public IReadOnlyList<ReadDefect> Defects { get; init; } = [];
+
+    /// <inheritdoc cref="ReadReport.ChangedCells"/>
+    public IReadOnlyList<ChangedCells> Changes { get; init; } = [];
+
+    /// <inheritdoc cref="FileRecord.TextHash"/>
+    public string? TextHash { get; init; }
+
+    /// <inheritdoc cref="FileRecord.Members"/>
+    public IReadOnlyList<ZipMember>? Members { get; init; }
+
+    /// <summary>These findings with those of the file's reader.</summary>
+    public FileFindings With(ReadReport report) => this with
+    {
+        Warnings = report.Notes,
+        Defects = report.Defects,
+        Changes = report.ChangedCells,
+        Members = Members?.Zip(report.MemberRows, (member, rows) => member with { Rows = rows }).ToList(),
+    };
+
+    /// <summary>The findings for a pseudonymised table, which stores no plain hash and no name of a zip's member.</summary>
+    public FileFindings WithKeyedHash(string keyedHash) => this with { Hash = keyedHash, TextHash = null, Members = null };
+}
+
+/// <summary>One of the files of a zip that has several.</summary>
+/// <param name="Name">Its path in the zip.</param>
+/// <param name="Hash">The <see cref="ContentHash"/> of its bytes.</param>
+/// <param name="TextHash">See <see cref="FileRecord.TextHash"/>.</param>
+internal sealed record ZipMember(string Name, string Hash, string? TextHash = null)
+{
+    /// <summary>The rows that it had; 0 if it was only hashed.</summary>
+    public long Rows { get; init; }
+}
