@@ -77,14 +77,19 @@ internal sealed class SourceReporter(DatasetCatalog catalog, IReadOnlyCollection
 
     private async Task<IEnumerable<ReportedGap>> FindGapsAsync(string name, CancellationToken ct)
     {
-        var (_, unloaded) = await UnloadedList.ReadFirstAsync(_datasets.Store, name, MaxFiles, ct);
-        var files = unloaded.ConvertAll(entry => (entry.ToView().Path, Problem: $"Not loaded. {entry.Explain().Reason}"));
-        if (await FindAsync(name, ct) is { } table)
-            files.AddRange(FileRecords.DefectsOf(table).Select(one => (one.File.ShownName(), one.Defect.Explain(name, one.File))));
+        var (_, _, files) = await UnloadedList.ReadIssuesAsync(_datasets.Store, name, MaxFiles, ct);
+        if (await FindAsync(name, ct) is { } table) files.AddRange(FileIssue.InLog(table));
         return from file in files
                let start = file.Path.LastIndexOf('/') + 1
                orderby file.Path
-               group file.Path[start..] by (Folder: file.Path[..start].TrimEnd('/'), file.Problem) into same
+               group file.Path[start..] by (Folder: file.Path[..start].TrimEnd('/'), Problem: ProblemOf(file)) into same
                select new ReportedGap(name, same.Key.Folder, [.. same], same.Key.Problem);
     }
+
+    private static string ProblemOf(FileIssue file) => file switch
+    {
+        { Kind: FileIssueKind.NotLoaded } => $"Not loaded. {file.Reason}",
+        { LostValues: > 0 } => $"Lost {ReadReport.Plural(file.LostValues, "value")}. {file.Reason}",
+        _ => file.Reason,
+    };
 }

@@ -21,10 +21,14 @@ internal enum FileIssueKind
 /// <param name="LostValues">The number of values that are null although the file should have had them.</param>
 internal sealed record FileIssue(string Path, FileIssueKind Kind, DateTimeOffset Since, string Explanation, long LostValues = 0)
 {
+    /// <summary>The explanation without its remedy, if the two can be told apart.</summary>
+    public string Reason { get; init; } = Explanation;
+
     public static FileIssue Of(UnloadedEntry entry)
     {
         var (reason, remedy) = entry.Explain();
-        return new(entry.Name, entry.IsWaiting ? FileIssueKind.Waiting : FileIssueKind.NotLoaded, entry.Since, $"{reason} {remedy}");
+        var kind = entry.IsWaiting ? FileIssueKind.Waiting : FileIssueKind.NotLoaded;
+        return new FileIssue(entry.Name, kind, entry.Since, $"{reason} {remedy}") { Reason = reason };
     }
 
     /// <summary>One issue for each file with defects that its table's options do not allow, the oldest first.</summary>

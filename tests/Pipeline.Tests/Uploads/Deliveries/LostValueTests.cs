@@ -27,6 +27,7 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
             ["north/cut.csv Flagged 2", "north/error.xlsx Flagged 1", "south/formula.xlsx Flagged 1", "south/week.zip Flagged 3"],
             FileIssue.InLog(table!).Select(issue => $"{issue.Path} {issue.Kind} {issue.LostValues}").Order(StringComparer.Ordinal));
         Assert.Equal("Degraded", (await folder.DescribeAsync()).Health);
+        Assert.Contains("week.zip|Lost 3 values.", await ExportAsync("losses"), StringComparison.Ordinal);
 
         await _session.RunAsync("alter table losses set (missing_columns = 'reject')");
         await folder.DeliverAsync("east/cut.csv", "shop,n,amount\n4,1\n4,2,20\n");
@@ -63,10 +64,19 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.Equal("north/a.csv:waiting", await folder.StatesAsync());
         Assert.Contains("'north/a.csv'", Assert.Single((await folder.QueryAsync("from late")).Warnings!), StringComparison.Ordinal);
         Assert.Equal("Stale", (await folder.DescribeAsync()).Health);
+        Assert.Contains("a.csv|It has arrived", await ExportAsync("late"), StringComparison.Ordinal);
 
         await folder.LoadAsync();
         Assert.Equal("north/a.csv:loaded", await folder.StatesAsync());
         Assert.Null((await folder.DescribeAsync()).Health);
+    }
+
+    // The cells of all sheets of a table's workbook.
+    private async Task<string> ExportAsync(string table)
+    {
+        await _session.RunAsync($"copy {table} to 'lake:{table}.xlsx'");
+        using var workbook = new XLWorkbook(Path.Combine(shared.Cluster.Lake, $"{table}.xlsx"));
+        return string.Join('|', workbook.Worksheets.SelectMany(sheet => sheet.CellsUsed()).Select(cell => cell.GetString()));
     }
 
     private static byte[] Workbook(Action<IXLCell> setAmount)
