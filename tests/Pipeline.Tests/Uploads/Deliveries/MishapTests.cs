@@ -28,7 +28,9 @@ public sealed class MishapTests(ITestOutputHelper output)
         await folder.SubscribeAsync("refresh", "refresh materialized view report");
         Mishap[] mishaps = [.. Enum.GetValues<Mishap>(), .. random.GetItems(Enum.GetValues<Mishap>(), TestTier.Count(0, 15))];
         random.Shuffle(mishaps);
-        await shops.DeliverAsync();
+        foreach (var _ in ShopModel.Months) await shops.DeliverAsync();
+        await folder.LoadAsync();
+        foreach (var month in ShopModel.Months) await ReportAsync(month);
         await CheckAsync();
 
         foreach (var mishap in mishaps)
@@ -41,6 +43,15 @@ public sealed class MishapTests(ITestOutputHelper output)
         }
 
         await RepairAsync();
+        foreach (var month in ShopModel.Months) await ReportAsync(month);
+        Assert.Empty(await ReadMonthlyWarningsAsync(folder, shops));
+
+        async Task ReportAsync(int month) => Assert.Equal(new Reply.Done(), await session.SendAsync(HttpMethod.Post, "jobs", $$"""
+            { "kind": "batch", "name": "monthly", "parameters": { "day": "2026-{{month}}-01" },
+              "query": ["select last_day(day) as month_end, sum(amount) as revenue from sales",
+                        "where last_day(day) = last_day($day) group by all"],
+              "output": { "dataset": "monthly", "partitionBy": ["month_end"], "mode": "replace-partitions" } }
+            """));
 
         async Task RepairAsync()
         {
@@ -57,7 +68,26 @@ public sealed class MishapTests(ITestOutputHelper output)
             await folder.RunSubscriptionsAsync();
             var warnings = await ReadWarningsAsync(folder, shops);
             Assert.True(shops.Repairs.Count > 0 || warnings.Count == 0, string.Join('\n', warnings));
+            await ReportAsync(ShopModel.Months[random.Next(ShopModel.Months.Count)]);
+            await ReadMonthlyWarningsAsync(folder, shops);
         }
+    }
+
+    // While no file is amiss, a wrong month must be named itself: a warning about the other month does not count.
+    private static async Task<IReadOnlyList<string>> ReadMonthlyWarningsAsync(DeliveryFolder folder, ShopModel shops)
+    {
+        var result = await folder.QueryAsync("select month(month_end)::int, coalesce(revenue, 0)::text from monthly");
+        var warnings = result.Warnings ?? [];
+        Assert.Equal(ShopModel.Months.Count, result.Rows.Count);
+        foreach (var row in result.Rows)
+        {
+            var (month, revenue) = (row[0].GetInt32(), decimal.Parse(row[1].GetString()!, CultureInfo.InvariantCulture));
+            if (revenue == shops.TotalOf(month)) continue;
+            var cause = shops.Repairs.Count > 0 ? "" : $"month_end=2026-{month}";
+            Assert.Contains(warnings, warning => warning.Contains(cause, StringComparison.Ordinal));
+        }
+
+        return warnings;
     }
 
     private static async Task<IReadOnlyList<string>> ReadWarningsAsync(DeliveryFolder folder, ShopModel shops)

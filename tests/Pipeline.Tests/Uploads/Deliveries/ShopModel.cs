@@ -35,7 +35,12 @@ internal sealed class ShopModel(DeliveryFolder folder, ClusterSession session, R
     private readonly List<Sent> _loaded = [];
     private readonly Dictionary<int, decimal> _totals = [];
 
+    /// <summary>Each shop sells in one of these months of 2026.</summary>
+    public static IReadOnlyList<int> Months { get; } = [11, 12];
+
     public decimal Total => _totals.Values.Sum();
+
+    public decimal TotalOf(int month) => _totals.Where(shop => MonthOf(shop.Key) == month).Sum(shop => shop.Value);
 
     /// <summary>What someone has yet to do for the report to be right.</summary>
     public Queue<Func<Task>> Repairs { get; } = [];
@@ -62,7 +67,7 @@ internal sealed class ShopModel(DeliveryFolder folder, ClusterSession session, R
             Mishap.CorrectedAfterArchiving => ArchiveAndCorrectAsync(file),
             Mishap.RenamedHeader => DamageAsync(file, text => text.Replace("amount", "total", StringComparison.Ordinal)),
             Mishap.NoHeader => DamageAsync(file, text => text[Header.Length..]),
-            Mishap.MissingColumn => DamageAsync(file, _ => $"day,shop\n02/11/2026,{file.Shop}\n"),
+            Mishap.MissingColumn => DamageAsync(file, _ => $"day,shop\n02/{MonthOf(file.Shop)}/2026,{file.Shop}\n"),
             Mishap.CutRow => DamageAsync(file, text => text[..text.LastIndexOf(',')]),
             Mishap.CutFirstRow => DamageAsync(file, text => new Regex(",[0-9.]+\n").Replace(text, "\n", count: 1)),
             Mishap.BadValue => DamageAsync(file, text => $"{text[..text.LastIndexOf(',')]},VOID\n"),
@@ -72,13 +77,16 @@ internal sealed class ShopModel(DeliveryFolder folder, ClusterSession session, R
         };
     }
 
-    private Sent NewFile() => new(_totals.Count, $"{_totals.Count}_2026-11-02.csv", "");
+    private static int MonthOf(int shop) => Months[shop % Months.Count];
+
+    private Sent NewFile() => new(_totals.Count, $"{_totals.Count}_2026-{MonthOf(_totals.Count)}-02.csv", "");
 
     private Sent Draw(Sent file)
     {
         var amounts = Enumerable.Range(0, random.Next(2, 6)).Select(_ => random.Next(1, 1_000_000) / 100m).ToList();
         _totals[file.Shop] = amounts.Sum();
-        return file with { Text = Header + string.Concat(amounts.Select(amount => Invariant($"02/11/2026,{file.Shop},{amount:0.00}\n"))) };
+        var rows = amounts.Select(amount => Invariant($"02/{MonthOf(file.Shop)}/2026,{file.Shop},{amount:0.00}\n"));
+        return file with { Text = Header + string.Concat(rows) };
     }
 
     private Task CopyAsync(Sent file) =>
