@@ -19,6 +19,11 @@ internal sealed class TakesTableAttribute : Attribute, IQueryParameters
         new("sheet", "The sheet of an Excel workbook, if several contain rows."),
         new("variable", "The variable of a NetCDF file whose cells are the rows."),
         new("keep", "What a text file keeps as written: empty-rows, spaces, apostrophes or all, separated by commas."),
+        new("aliases", "The table's names for the file's columns, for instance Betrag AS amount."),
+        new("currency", "The currency signs that numbers may have, separated by commas."),
+        new("negatives", "How negative numbers are written: minus, or brackets for (7.50) too."),
+        new("quoting", "Whether quotes enclose the values of a text file: on or off."),
+        new("trailer", "The first values of the lines below the table, separated by commas; * matches any characters."),
     ];
 
     /// <summary>Reads the parameters.</summary>
@@ -29,8 +34,9 @@ internal sealed class TakesTableAttribute : Attribute, IQueryParameters
             throw new SpecException("", $"'separator' must be a single character, not '{separator}'.", ProblemTypes.InvalidRequest);
         try
         {
-            return new TextOptions(Responses.Word<DecimalMark>(query, "decimal"), Responses.Word<DateOrder>(query, "dateOrder"), Text("sheet"))
+            var options = new TextOptions(Responses.Word<DecimalMark>(query, "decimal"), Responses.Word<DateOrder>(query, "dateOrder"))
             {
+                Sheet = Text("sheet"),
                 Encoding = Text("encoding"),
                 Variable = Text("variable"),
                 Separator = Text("separator")?[0],
@@ -38,6 +44,7 @@ internal sealed class TakesTableAttribute : Attribute, IQueryParameters
                 Types = Text("types") is { } types ? TextOptions.ReadTypes(types) : [],
                 Keep = TextOptions.ReadKeep(Text("keep") ?? ""),
             };
+            return RowFileOptions.WithConventions(options, Text);
         }
         catch (FormatException e)
         {

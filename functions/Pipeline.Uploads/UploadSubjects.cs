@@ -97,7 +97,8 @@ internal sealed class UploadSubjects(
     {
         if (!TableFile.Is(file.Path)) return await objects.FindAsync(file, subject, rows, ct);
         var options = LoadOptions.Of(await listing.Log.FindAsync(file.Path.Split('/')[0], ct));
-        return await objects.FindInTextAsync(file, options.Complete(TextOptions.None), subject, rows, ct);
+        // A file that contradicts its table's rules is searched all the same.
+        return await objects.FindInTextAsync(file, options.Complete(TextOptions.None, file.Path) with { Rules = null }, subject, rows, ct);
     }
 
     private async IAsyncEnumerable<(ObjectInfo File, Kind Kind)> FilesAsync(string name, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken)

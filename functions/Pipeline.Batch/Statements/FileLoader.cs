@@ -39,13 +39,10 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var table = await FindTargetAsync(source.Name, ct);
         var log = await datasets.Log.FindAsync(target, ct);
         var listing = await new ConnectedTables(datasets, datasets.Log).ListFilesAsync(connected, ct);
-        var options = LoadOptions.Of(log);
+        var options = LoadOptions.Of(log, target);
         var addsColumns = load.MergesSchema || options.NewColumns == LoadPolicy.Allow;
         listing = listing.With(options);
-        var into = new LoadTarget(table.Columns, await TypesOfAsync(table, ct), addsColumns)
-        {
-            NeedsAllColumns = options.MissingColumns == LoadPolicy.Reject,
-        };
+        var into = new LoadTarget(table.Columns, await TypesOfAsync(table, ct), addsColumns) { Options = options };
         var schema = new LoadSchema(datasets, source.Name, listing, into);
         var mayStoreNames = (await tables.Pseudonyms.FindAsync(target, ct)).Columns.Count == 0;
         var deliveries = mayStoreNames && log is not null ? new ExternalDeliveries(datasets, log, listing, schema) : null;
@@ -66,7 +63,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
             if (loaded.RemoveAll(moved.Contains) > 0) notices.Add(DescribeMoves(moved));
             pending.RemoveAll(file => moved.Contains(file.Object) && deliveries.IsUndecided(file.Object));
             await RecordVersionsAsync(pending, [.. changed], deliveries, ct);
-            var lenient = new LoadSchema(datasets, source.Name, listing, into with { AddsColumns = true, NeedsAllColumns = false });
+            var lenient = new LoadSchema(datasets, source.Name, listing, into with { AddsColumns = true, AllowsMissingColumns = true });
             if (await deliveries.BackfillAsync(isPending[false].Select(file => file.Object), lenient, ct) is > 0 and var left)
                 notices.Add($"Loaded files without a hash: {SqlText.Number(left)}. Run the statement again before you rename any.");
         }

@@ -32,7 +32,7 @@ internal sealed class LoadSchema(DatasetCatalog datasets, string source, FileLis
         {
             EncodingGuard.Check(file.Footer!, $"{ConnectedStore.FileOf(file.Object.Path)}");
             if (!target.Known.Names.Any(column => Has(file, column))) throw LoadTarget.NoCommonColumn(file.Object.Path);
-            if (target.NeedsAllColumns && MissingColumns(rows with { Files = [file] }) is { Count: > 0 } missing)
+            if (target.NeedsAllColumns(file.Object.Path) && MissingColumns(rows with { Files = [file] }) is { Count: > 0 } missing)
                 throw LoadTarget.LacksColumns(file.Object.Path, missing);
         }
 

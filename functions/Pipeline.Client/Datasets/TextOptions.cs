@@ -32,6 +32,30 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
     /// <summary>What is kept as it was written, instead of being cleaned up and reported.</summary>
     public KeepOptions Keep { get; init; }
 
+    /// <summary>The table's names for the file's columns, such as <c>Betrag AS amount, Tag AS day</c>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Aliases { get; init; }
+
+    /// <summary>The currency signs that numbers may have, separated by commas.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Currency { get; init; }
+
+    /// <summary>Whether a number in brackets is negative.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal bool? HasBrackets { get; init; }
+
+    /// <summary>Patterns for the first values of the lines below the table, separated by commas.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Trailer { get; init; }
+
+    /// <summary>Whether quotes enclose values.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal bool? HasQuotes { get; init; }
+
+    /// <summary>The options that the file must not contradict; null if all options only settle what is ambiguous.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal FormatRules? Rules { get; init; }
+
     /// <summary>Parses a list such as <c>spaces,empty-rows</c>.</summary>
     /// <exception cref="FormatException">A word is unknown.</exception>
     internal static KeepOptions ReadKeep(string text)
@@ -82,11 +106,19 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
         ("sheet", Sheet),
         ("variable", Variable),
         ("keep", Keep == KeepOptions.None ? null : Keep.ToString()),
+        ("aliases", Aliases),
+        ("currency", Currency),
+        ("negatives", HasBrackets switch { true => "brackets", false => "minus", null => null }),
+        ("trailer", Trailer),
+        ("quoting", HasQuotes switch { true => "on", false => "off", null => null }),
     }.Where(o => o.Value is not null).Select(o => $"{o.Name}={Uri.EscapeDataString(o.Value!)}");
 
     /// <summary>The type that a column is to have; null where it is told from its values.</summary>
     internal string? TypeOf(string column) => Types.FirstOrDefault(t => string.Equals(t.Key, column, StringComparison.OrdinalIgnoreCase)).Value;
 }
+
+/// <summary>The options that a table stores as rules. Each is the statement that changes the rule for a file; null for no rule.</summary>
+internal sealed record FormatRules(string? ChangeDecimal, string? ChangeDateOrder);
 
 /// <summary>What a text file keeps that is otherwise removed from it.</summary>
 [Flags]

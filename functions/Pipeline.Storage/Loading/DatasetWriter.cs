@@ -173,7 +173,7 @@ public sealed class DatasetWriter(
             // A plain folder has no declared types, so a replacement need not open its files.
             var table = (await relations.FindAsync(dataset, ct)).Table;
             var hasTypes = options.UsesDatasetTypes || table is not null;
-            options = options with { Text = LoadOptions.Of(table).Complete(options.Text) };
+            options = options with { Text = LoadOptions.Of(table).Complete(options.Text, target) };
             var existing = hasTypes ? await _target.FindAsync(relations, dataset, options.Id, ct) : null;
             known = await DatasetTypes.ColumnsOfAsync(catalog, existing, replaces: !options.UsesDatasetTypes, hidden, ct);
         }
@@ -182,7 +182,7 @@ public sealed class DatasetWriter(
             if (DatasetFolders.DataName(target) != target && NetCdfFile.ConversionAdvice(target) is { } advice)
                 throw new InvalidObjectNameException($"Cannot read '{target}': {advice}");
             await ReceivedFile.CheckIsParquetAsync(dataset, target[(dataset.Length + 1)..], received, ct);
-            if (options.Text.Types.Count == 0) return (null, FileFindings.None);
+            if (options.Text is { Types.Count: 0, Aliases: null }) return (null, FileFindings.None);
             name = DatasetFolders.DataName(target);
         }
 

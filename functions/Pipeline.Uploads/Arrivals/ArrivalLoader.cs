@@ -132,7 +132,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
     {
         var entries = rejected.ConvertAll(one => new UnloadedEntry(one.File.Path, one.File.ETag, UnloadedCause.Rejected, folder.Now)
         {
-            Error = LoadOptions.WithStatements(folder.Dataset, one.Error),
+            Error = LoadOptions.WithStatements(folder.Dataset, one.Error, one.File.Path),
             Revision = LoadOptions.RevisionOf(folder.Table),
         });
         await UnloadedList.AddAsync(Store, folder.Dataset, entries, ct);

@@ -65,7 +65,7 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
         if (!await IsCurrentAsync(file, ct)) return;
         if ((await tables.Pseudonyms.FindAsync(plan.Dataset, ct)).Columns.Count == 0)
         {
-            var reason = LoadOptions.WithStatements(plan.Dataset, error.Message);
+            var reason = LoadOptions.WithStatements(plan.Dataset, error.Message, file.Path);
             await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, reason) { Revision = plan.Revision }, ct);
             return;
         }

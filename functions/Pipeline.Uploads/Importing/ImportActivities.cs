@@ -72,7 +72,8 @@ public sealed class ImportActivities(
         var waiting = (await receipts.FindAsync(dataset, cancellationToken))
             .Where(one => batch is null || (one.Note.Job == batch && one.Note.Started == one.File.ETag))
             .Where(one => !one.Note.IsCopy || !options.Ignores(one.File.Path)).ToList();
-        foreach (var (file, note) in waiting) files.Add(await DivideAsync(file, options.Complete(note.Options), known, cancellationToken));
+        foreach (var (file, note) in waiting)
+            files.Add(await DivideAsync(file, options.Complete(note.Options, file.Path), known, cancellationToken));
 
         var isOfCopies = batch is not null || (!replace && waiting.Count > 0 && waiting.TrueForAll(one => one.Note.IsCopy));
         var plan = new ImportPlan(dataset, replace, files)

@@ -25,6 +25,15 @@ internal sealed class TableOptions
         HelpName = "WHAT",
     };
 
+    private readonly Option<string?>[] _conventions =
+    [
+        new("--aliases") { Description = "Other names for columns, e.g. --aliases 'Betrag AS amount'", HelpName = "LIST" },
+        new("--currency") { Description = "Currency signs that numbers may have, separated by commas", HelpName = "SIGN" },
+        new("--negatives") { Description = "How negative numbers are written: minus, or brackets for (7.50) too", HelpName = "STYLE" },
+        new("--quoting") { Description = "Whether quotes enclose values, if it cannot be detected: on or off", HelpName = "MODE" },
+        new("--trailer") { Description = "First values of the lines below the table; * matches any characters", HelpName = "TEXT" },
+    ];
+
     private readonly Option<bool> _lines = new("--lines") { Description = "Read files as text: one row per line, in the column 'line'" };
 
     /// <summary>Whether files are read as lines of text.</summary>
@@ -35,7 +44,7 @@ internal sealed class TableOptions
     /// <param name="briefly">Whether its help leaves them out.</param>
     public void AddTo(Command verb, bool briefly = false)
     {
-        Option[] options = [_decimal, _dateOrder, _encoding, _separator, _header, _types, _sheet, _variable, _keep, _lines];
+        Option[] options = [_decimal, _dateOrder, _encoding, _separator, _header, _types, _sheet, _variable, _keep, .. _conventions, _lines];
         foreach (var option in options)
         {
             option.Hidden = briefly && option != _lines;
@@ -47,14 +56,14 @@ internal sealed class TableOptions
     /// <exception cref="CliException">It makes no sense.</exception>
     public TextOptions Read(ParseResult parsed)
     {
-        if (Lines(parsed)
-            && Array.Find<Option>([_decimal, _dateOrder, _separator, _header, _types, _sheet, _variable, _keep], IsGiven) is { } other)
+        Option[] ofTables = [_decimal, _dateOrder, _separator, _header, _types, _sheet, _variable, _keep, .. _conventions];
+        if (Lines(parsed) && Array.Find(ofTables, IsGiven) is { } other)
             throw new CliException(CliFault.Usage($"{other.Name} cannot be combined with --lines, which does not parse lines."));
         var separator = parsed.GetValue(_separator) is "\\t" or "tab" ? "\t" : parsed.GetValue(_separator);
         if (separator is { Length: not 1 }) throw new CliException(CliFault.Usage($"--separator must be one character or tab; got '{separator}'."));
         try
         {
-            return new TextOptions(parsed.GetValue(_decimal), parsed.GetValue(_dateOrder), parsed.GetValue(_sheet))
+            var options = new TextOptions(parsed.GetValue(_decimal), parsed.GetValue(_dateOrder), parsed.GetValue(_sheet))
             {
                 Encoding = parsed.GetValue(_encoding),
                 Variable = parsed.GetValue(_variable),
@@ -63,6 +72,7 @@ internal sealed class TableOptions
                 Types = TextOptions.ReadTypes(string.Join(',', parsed.GetValue(_types) ?? [])),
                 Keep = TextOptions.ReadKeep(string.Join(',', parsed.GetValue(_keep) ?? [])),
             };
+            return RowFileOptions.WithConventions(options, name => parsed.GetValue(_conventions.Single(one => one.Name == $"--{name}")));
         }
         catch (FormatException e)
         {

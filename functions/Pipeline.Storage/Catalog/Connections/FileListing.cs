@@ -6,14 +6,8 @@ namespace Pipeline.Storage;
 /// <param name="Options">The options after the name; null for none.</param>
 internal sealed record FileListing(ConnectedName Folder, IReadOnlyList<ObjectInfo> Files, TextOptions? Options = null)
 {
-    /// <summary>The files that a table's patterns take, with its options where the name has none.</summary>
-    public FileListing With(LoadOptions table)
-    {
-        if (table.Values.Count == 0) return this;
-        var files = Files.Where(file => !table.Ignores(file.Path)).ToList();
-        var hasRowFiles = files.Exists(file => TableFile.Is(file.Path));
-        return this with { Files = files, Options = hasRowFiles ? table.Complete(Options ?? TextOptions.None) : Options };
-    }
+    /// <summary>The files that a table's patterns take.</summary>
+    public FileListing With(LoadOptions table) => this with { Files = [.. Files.Where(file => !table.Ignores(file.Path))] };
 
     /// <summary>The files as a table. All but Parquet are read with the types of the table that they are loaded into.</summary>
     public async Task<DatasetSnapshot> DescribeAsync(DatasetCatalog catalog, string name, LoadTarget target, CancellationToken ct) =>

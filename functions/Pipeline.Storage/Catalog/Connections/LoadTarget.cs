@@ -6,20 +6,28 @@ namespace Pipeline.Storage;
 /// <param name="AddsColumns">Whether it gains the columns that only files have. All rows of all files are read to find them.</param>
 internal sealed record LoadTarget(IReadOnlyList<DatasetColumn> Columns, KnownColumns Known, bool AddsColumns)
 {
-    /// <summary>Whether a file must have every column that has no default.</summary>
-    public bool NeedsAllColumns { get; init; }
+    /// <summary>How the table's files are read.</summary>
+    public required LoadOptions Options { get; init; }
+
+    /// <summary>Whether files may lack columns whatever the options say, because the files are loaded already.</summary>
+    public bool AllowsMissingColumns { get; init; }
+
+    /// <summary>Whether the file at a mounted path must have every column that has no default.</summary>
+    public bool NeedsAllColumns(string path) =>
+        !AllowsMissingColumns && Options.For(LoadOptions.FileAt(path)).MissingColumns == LoadPolicy.Reject;
 
     /// <summary>The error for a file that has not.</summary>
     public static StorageException LacksColumns(string path, IReadOnlyList<string> missing) => new(
         $"'{ConnectedStore.FileOf(path)}' lacks {FileNames.Some(missing)}. Correct it, or change the table's option missing_columns.");
 
     /// <summary>The error for columns that the table lacks.</summary>
-    public static StorageException UnknownColumns(string source, IReadOnlyList<string> unknown, IEnumerable<string> known) => new(
-        $"The target table has no column {FileNames.Some(unknown)}, which '{source}' has.{NearestName.Hint(unknown[0], known)} "
-        + "To add columns, use ALTER TABLE, or COPY_OPTIONS ('mergeSchema' = 'true').")
+    public static StorageException UnknownColumns(
+        string source, IReadOnlyList<string> unknown, IEnumerable<string> known, string advice = "")
     {
-        Code = ErrorCodes.UnknownColumn,
-    };
+        var message = $"The target table has no column {FileNames.Some(unknown)}, which '{source}' has."
+            + $"{NearestName.Hint(unknown[0], known)}{advice} To add columns, use ALTER TABLE, or COPY_OPTIONS ('mergeSchema' = 'true').";
+        return new StorageException(message) { Code = ErrorCodes.UnknownColumn };
+    }
 
     /// <summary>The error for a file that is rather no part of the table.</summary>
     public static StorageException NoCommonColumn(string path) =>

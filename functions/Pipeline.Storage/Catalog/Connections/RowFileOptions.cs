@@ -6,6 +6,9 @@ namespace Pipeline.Storage;
 /// <summary>The options of files that are read in place, which follow the table's name: <c>'lake:in?decimal=comma'</c>.</summary>
 internal static partial class RowFileOptions
 {
+    /// <summary>The options that have one name and one spelling of their values in SQL, on the command line and over HTTP.</summary>
+    public static IReadOnlyList<string> Conventions { get; } = ["aliases", "currency", "negatives", "quoting", "trailer"];
+
     /// <summary>Reads what follows the question mark in a table's name.</summary>
     public static TextOptions Parse(string text)
     {
@@ -14,7 +17,8 @@ internal static partial class RowFileOptions
             return text.Split('&', StringSplitOptions.RemoveEmptyEntries).Aggregate(TextOptions.None, (all, one) =>
                 (one.Split('=', 2) is [var name, var value] ? With(all, name, value) : null)
                 ?? throw new FormatException($"'{one}' is not a valid option. Use types=COLUMN=TYPE,…, decimal=point or comma, "
-                    + "dateOrder=dmy or mdy, header=LINE, separator=CHARACTER, encoding=NAME, variable=NAME or keep=all."));
+                    + "dateOrder=dmy or mdy, header=LINE, separator=CHARACTER, encoding=NAME, variable=NAME, keep=all, "
+                    + "aliases=NAME AS COLUMN, currency=SIGN, negatives=brackets, quoting=on or off, or trailer=TEXT."));
         }
         catch (FormatException e)
         {
@@ -35,17 +39,33 @@ internal static partial class RowFileOptions
         ("variable", _) => all with { Variable = value },
         ("separator", "tab") => all with { Separator = '\t' },
         ("separator", [var separator]) => all with { Separator = separator },
+        ("aliases", _) => all with { Aliases = ColumnAliases.Parse(value).ToString() },
+        ("currency", _) => all with { Currency = NumberStyle.CheckSigns(value) },
+        ("negatives", _) => all with { HasBrackets = IsFirstChoice(name, value, "brackets", "minus") },
+        ("quoting", _) => all with { HasQuotes = IsFirstChoice(name, value, "on", "off") },
+        ("trailer", _) => all with { Trailer = TrailerLines.CheckPatterns(value) },
         _ => null,
     };
+
+    /// <summary>Adds the <see cref="Conventions"/> that have a value.</summary>
+    /// <exception cref="FormatException">A value is not valid.</exception>
+    public static TextOptions WithConventions(TextOptions options, Func<string, string?> valueOf) =>
+        Conventions.Aggregate(options, (all, name) => valueOf(name) is { } value ? With(all, name, value)! : all);
 
     /// <summary>A message without its remarks on how a request spells an option.</summary>
     public static string WithoutHttpOptions(string message) => HttpOption().Replace(message, "");
 
     /// <summary>Respells the options that a message recommends: <c>--keep spaces</c> is <c>?keep=spaces</c>.</summary>
     public static string Respell(string message) => CommandLineOption().Replace(
-        WithoutHttpOptions(message).Replace("--date-order", "--dateOrder", StringComparison.Ordinal), "?$1=$2");
+        WithoutHttpOptions(message).Replace("--date-order", "--dateOrder", StringComparison.Ordinal), "?${name}=${value}");
 
-    [GeneratedRegex(@"(?<= )--(types|decimal|dateOrder|header|separator|encoding|keep|variable) '?([^\s']+)'?")]
+    private static bool IsFirstChoice(string name, string value, string first, string second) =>
+        value == first || (value == second ? false : throw new FormatException($"For {name}, use '{first}' or '{second}'."));
+
+    [GeneratedRegex("""
+        (?<=[ ])--(?<name>types|decimal|dateOrder|header|separator|encoding|keep|variable|aliases|currency|negatives|quoting|trailer)
+        [ ](?:'(?<value>[^']+)'|(?<value>[^\s']+))
+        """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex CommandLineOption();
 
     [GeneratedRegex(@" \(over HTTP: [^)]*\)")]

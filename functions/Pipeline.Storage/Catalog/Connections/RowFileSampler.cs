@@ -16,9 +16,6 @@ internal sealed class RowFileSampler(
 
     private readonly FileFormat _format = FileFormat.Of(files[0].Path)!;
 
-    // Types reach the readers as known columns, which a file may lack.
-    private readonly TextOptions _untyped = options with { Types = [] };
-
     private long _sampledBytes;
 
     /// <summary>The columns of the sample, the options and the target, and an estimate of how many rows a byte holds.</summary>
@@ -26,6 +23,7 @@ internal sealed class RowFileSampler(
     {
         var known = await KnownColumnsAsync(ct);
         var samples = await SampleAsync(known, ct);
+        foreach (var sample in samples) RejectRenamedColumns(sample);
         var found = samples.SelectMany(sample => sample.Footer.Columns)
             .ToLookup(column => column.Name, column => column.Type, StringComparer.OrdinalIgnoreCase);
         var columns = found.Select(column => column.Key).Union(known.Names, StringComparer.OrdinalIgnoreCase).Select(column =>
@@ -33,11 +31,26 @@ internal sealed class RowFileSampler(
         return ([.. columns], (double)samples.Sum(sample => sample.Rows) / Math.Max(1, _sampledBytes));
     }
 
+    private TextOptions OptionsOf(ObjectInfo file) => target?.Options.Complete(options, file.Path) ?? options;
+
+    // Types reach the readers as known columns, which a file may lack.
+    private TextOptions UntypedOptionsOf(ObjectInfo file) => OptionsOf(file) with { Types = [] };
+
+    private void RejectRenamedColumns(DatasetFile sample)
+    {
+        if (target is not { AddsColumns: false }) return;
+        var own = sample.Footer.Columns.Select(column => column.Name).ToList();
+        var (file, unknown) = (LoadOptions.FileAt(sample.Object.Path), own.FindAll(column => !target.Known.Contains(column)));
+        List<string> absent = [.. target.Known.Names.Except(own, StringComparer.OrdinalIgnoreCase)];
+        if (target.Options.AdviseAliases(file, unknown, absent) is not { Length: > 0 } advice) return;
+        throw LoadTarget.UnknownColumns(_format == FileFormat.Json ? name : file, unknown, target.Known.Names, advice);
+    }
+
     private async Task<KnownColumns> KnownColumnsAsync(CancellationToken ct)
     {
         try
         {
-            var known = await (target?.Known ?? KnownColumns.None).WithAsync(options, ct);
+            var known = await (target?.Known ?? KnownColumns.None).WithAsync(OptionsOf(files[0]), ct);
             return ColumnsOf(known.Names, known.TypeOf);
         }
         catch (FormatException e)
@@ -94,7 +107,7 @@ internal sealed class RowFileSampler(
         var (local, _) = await DownloadAsync(file, maxBytes, folder, ct);
         _sampledBytes += new FileInfo(local).Length;
         var mayLackColumns = _format.HasOptionalColumns || target is not null;
-        var converted = await RowFiles.ConvertAsync(local, file.Path, mayLackColumns ? _untyped : options, known, folder, ct);
+        var converted = await RowFiles.ConvertAsync(local, file.Path, mayLackColumns ? UntypedOptionsOf(file) : options, known, folder, ct);
         return new DatasetFile(file, [], converted.Footer);
     }
 
@@ -118,9 +131,14 @@ internal sealed class RowFileSampler(
         {
             // Tasks check the known types, and their errors have the right file and line.
             var strings = ColumnsOf(known.Names, column => known.TypeOf(column) is { } type ? type with { Type = "VARCHAR" } : null);
-            var asUtf8 = _untyped with { Encoding = null };
-            var converted = await RowFiles.ConvertAsync(joined, $"{chosen[0].Path}.jsonl", asUtf8, strings, folder, ct);
-            return new DatasetFile(chosen[0], [], converted.Footer);
+            // The joined rows of a load may have both a column and its alias, and each folder may have other rules.
+            var common = UntypedOptionsOf(chosen[0]) with { Encoding = null, Rules = null };
+            if (target is not null) common = common with { Aliases = null };
+            var footer = (await RowFiles.ConvertAsync(joined, $"{chosen[0].Path}.jsonl", common, strings, folder, ct)).Footer;
+            if (target is null) return new DatasetFile(chosen[0], [], footer);
+            var aliases = ColumnAliases.Parse(chosen.Select(file => OptionsOf(file).Aliases).Aggregate(ColumnAliases.Combine));
+            var columns = footer.Columns.Select(column => column with { Name = aliases.NameOf(column.Name) });
+            return new DatasetFile(chosen[0], [], footer with { Columns = [.. columns.DistinctBy(column => column.Name)] });
         }
         catch (DamagedFileException e) when (e.InnerException is { } cause)
         {
@@ -137,7 +155,7 @@ internal sealed class RowFileSampler(
         try
         {
             var (json, inner) = await Packed.OpenAsync(local, file.Path, folder, ct);
-            var context = new ReadContext(_untyped, ColumnsOf(names, _ => null));
+            var context = new ReadContext(UntypedOptionsOf(file), ColumnsOf(names, _ => null));
             using var reader = await JsonTable.OpenAsync(json, TableFile.IsJsonLines(inner), context, folder, ct);
             while (rows.Position - start < Math.Min(maxBytes, SampleBytes) && reader.Read()) await rows.WriteAsync(reader.Record, ct);
             names.UnionWith(reader.Names);
@@ -159,21 +177,21 @@ internal sealed class RowFileSampler(
         if (!isCut) return (local, false);
         var bytes = await PortableFile.ReadAllBytesAsync(local, ct);
         if (Packed.HasMagic(bytes)) return await DownloadAsync(file, file.Length, folder, ct);
-        await File.WriteAllBytesAsync(local, bytes.AsMemory(0, EndOfLastRow(bytes)), ct);
+        await File.WriteAllBytesAsync(local, bytes.AsMemory(0, EndOfLastRow(bytes, OptionsOf(file))), ct);
         return (local, true);
     }
 
-    private int EndOfLastRow(byte[] bytes)
+    private int EndOfLastRow(byte[] bytes, TextOptions own)
     {
         if (_format == FileFormat.Avro) return AvroContainer.CompleteLength(bytes);
         var (end, isJson) = (0, _format == FileFormat.Json);
-        var quoting = new CsvQuoting(options.Separator is { } only ? $"{only}" : CsvQuoting.CommonSeparators);
+        var quoting = new CsvQuoting(own.Separator is { } only ? $"{only}" : CsvQuoting.CommonSeparators);
         for (var i = 0; i + 1 < bytes.Length; i++)
         {
             // Spaces, the zeros of UTF-16 and a byte order mark may precede an opening quote.
             var isByteOrderMark = i < 3 && bytes[i] > 0x7F;
             if (bytes[i] is not (0 or (byte)' ') && !isByteOrderMark) quoting.Advance((char)bytes[i]);
-            var isEnd = isJson ? bytes[i] == '}' : bytes[i] is (byte)'\n' or (byte)'\r' && !quoting.IsOpen;
+            var isEnd = isJson ? bytes[i] == '}' : bytes[i] is (byte)'\n' or (byte)'\r' && (!quoting.IsOpen || own.HasQuotes == false);
             // In UTF-16, a zero byte follows.
             if (isEnd) end = bytes[i + 1] == 0 && i % 2 == 0 ? i + 2 : i + 1;
         }

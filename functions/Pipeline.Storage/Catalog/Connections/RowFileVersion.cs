@@ -42,6 +42,40 @@ internal sealed record RowFileVersion(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Variable { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Aliases { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Currency { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasBrackets { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasQuotes { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Trailer { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FormatRules? Rules { get; init; }
+
+    /// <summary>The version of a file that is read with some options.</summary>
+    public static RowFileVersion Of(ObjectInfo file, Dictionary<string, string> types, TextOptions options) =>
+        new(file.ETag, file.Length, types, [.. options.Types.Select(type => type.Key)], options.Decimal, options.DateOrder)
+        {
+            Keep = options.Keep,
+            Header = options.Header,
+            Separator = options.Separator,
+            Encoding = options.Encoding,
+            Aliases = options.Aliases,
+            Currency = options.Currency,
+            HasBrackets = options.HasBrackets,
+            HasQuotes = options.HasQuotes,
+            Trailer = options.Trailer,
+            Rules = options.Rules,
+        };
+
     /// <summary>Whether a slice's version is one.</summary>
     public static bool Is(string version) => version.StartsWith("""{"csv":""", StringComparison.Ordinal);
 
@@ -49,8 +83,20 @@ internal sealed record RowFileVersion(
 
     public string ToJson() => JsonSerializer.Serialize(this, JsonSerializerOptions.Web);
 
-    public TextOptions ToOptions() =>
-        new(Decimal, DateOrder) { Keep = Keep, Header = Header, Separator = Separator, Encoding = Encoding, Variable = Variable };
+    public TextOptions ToOptions() => new(Decimal, DateOrder)
+    {
+        Keep = Keep,
+        Header = Header,
+        Separator = Separator,
+        Encoding = Encoding,
+        Variable = Variable,
+        Aliases = Aliases,
+        Currency = Currency,
+        HasBrackets = HasBrackets,
+        HasQuotes = HasQuotes,
+        Trailer = Trailer,
+        Rules = Rules,
+    };
 
     /// <summary>Where the type of one of the table's columns comes from.</summary>
     public TypeSource SourceOf(string column)

@@ -20,25 +20,24 @@ internal static class RowFiles
         var (partitionColumns, partitions) = PartitionColumns.Read(name, files);
         var (columns, rowsPerByte) = await new RowFileSampler(store, name, files, options, target).ReadAsync(ct);
         var types = columns.ToDictionary(column => column.Name, column => column.Type);
-        var version = new RowFileVersion("", 0, types, [.. options.Types.Select(type => type.Key)], options.Decimal, options.DateOrder)
-        {
-            OfTarget = target is null ? null : [.. types.Keys.Where(own => target.Known.TypeOf(own) is not null)],
-            WithDefault = target?.Columns.Where(column => column.Default is not null).Select(column => column.Name).ToList(),
-            NeedsAllColumns = target?.NeedsAllColumns == true,
-            Keep = options.Keep,
-            Header = options.Header,
-            Separator = options.Separator,
-            Encoding = options.Encoding,
-        };
+        HashSet<string>? ofTarget = target is null ? null : [.. types.Keys.Where(own => target.Known.TypeOf(own) is not null)];
+        var withDefault = target?.Columns.Where(column => column.Default is not null).Select(column => column.Name).ToList();
         List<DatasetFile> planned =
         [
-            .. files.Select((file, i) => new DatasetFile(
-                file with { ETag = (version with { ETag = file.ETag, Length = file.Length }).ToJson() },
-                partitions[i], Estimate(columns, file.Length, rowsPerByte))),
+            .. files.Select((file, i) =>
+                new DatasetFile(file with { ETag = VersionOf(file).ToJson() }, partitions[i], Estimate(columns, file.Length, rowsPerByte))),
         ];
         return new DatasetSnapshot(
             name, null, DatasetSchema.Join(name, planned, partitionColumns), partitionColumns,
             [.. planned.Select(file => new SnapshotFile(file.Object, file.Partition) { Rows = file.Rows, Footer = file.Footer })]);
+
+        RowFileVersion VersionOf(ObjectInfo file) =>
+            RowFileVersion.Of(file, types, target?.Options.Complete(options, file.Path) ?? options) with
+            {
+                OfTarget = ofTarget,
+                WithDefault = withDefault,
+                NeedsAllColumns = target?.NeedsAllColumns(file.Path) == true,
+            };
     }
 
     /// <summary>Converts those of the needed columns that a file has to a local Parquet file.</summary>
@@ -112,7 +111,7 @@ internal static class RowFiles
         var unknown = found.Except(version.Types.Keys, s_names).ToList();
         if (version.WithDefault is { } withDefault)
         {
-            if (unknown.Count > 0) throw LoadTarget.UnknownColumns(file, unknown, version.Types.Keys);
+            if (unknown.Count > 0) throw LoadTarget.UnknownColumns(file, unknown, version.Types.Keys, AdviseAliases());
             if (slice.Columns.Except([.. found, .. withDefault], s_names).ToList() is not { Count: > 0 } missing) return;
             if (version.NeedsAllColumns) throw LoadTarget.LacksColumns(slice.Path, missing);
             ReadWarnings.Add([LoadTarget.MissingColumns(missing)]);
@@ -126,6 +125,9 @@ internal static class RowFiles
             if (unknown.Count == found.Count) throw LoadTarget.NoCommonColumn(slice.Path);
             Warn(slice, [$"Left out {FileNames.Some(unknown)}, which the sample lacks. To add a column, use ?types={unknown[0]}=TYPE."]);
         }
+
+        // A task does not know the table's name.
+        string AdviseAliases() => LoadOptions.Of(null).AdviseAliases(file, unknown, [.. version.Types.Keys.Except(found, s_names)]);
     }
 
     private static async Task SelectAsync(

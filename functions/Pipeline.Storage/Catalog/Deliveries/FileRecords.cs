@@ -38,7 +38,7 @@ internal static class FileRecords
                where file.Defects is not null
                orderby file.At
                from defect in file.Defects!
-               where !defect.IsAllowedBy(options)
+               where !defect.IsAllowedBy(options.For(file.ShownName()))
                select (file, defect);
     }
 

@@ -14,19 +14,27 @@ internal enum LoadPolicy
 }
 
 /// <summary>How a table's files are read. <c>ALTER TABLE … SET (…)</c> stores each option as a table property.</summary>
+/// <remarks>An option for a subfolder has the folder before its name: <c>leeds/date_order</c>. <see cref="For"/> resolves those.</remarks>
 internal sealed partial class LoadOptions
 {
     private const string Prefix = "pipeline.load.";
     private const int MaxValueLength = 4_000;
 
-    private static readonly string[] s_ofText = ["date_order", "decimal", "encoding", "header", "keep", "separator", "types"];
-    private static readonly string[] s_names = [.. s_ofText, "sheet", "include", "exclude", "new_columns", "missing_columns", "duplicates"];
+    private static readonly string[] s_ofText =
+        ["date_order", "decimal", "encoding", "header", "keep", "separator", "types", .. RowFileOptions.Conventions];
 
+    private static readonly string[] s_names = [.. s_ofText, "sheet", "include", "exclude", "new_columns", "missing_columns", "duplicates"];
+    private static readonly string[] s_ofWholeTable = ["types", "include", "exclude", "new_columns", "duplicates"];
+
+    private readonly string _dataset;
+    private readonly Lazy<List<FolderOption>> _ofFolders;
     private readonly Lazy<Regex[]?> _included;
     private readonly Lazy<Regex[]?> _excluded;
 
-    private LoadOptions(IEnumerable<KeyValuePair<string, string>> values)
+    private LoadOptions(string dataset, IEnumerable<KeyValuePair<string, string>> values)
     {
+        _dataset = dataset;
+        _ofFolders = new(() => [.. Values!.Select(option => FolderOption.Parse(option.Key, option.Value)).OfType<FolderOption>()]);
         Values = new SortedDictionary<string, string>(values.ToDictionary(), StringComparer.Ordinal);
         _included = new(() => Globs("include"));
         _excluded = new(() => Globs("exclude"));
@@ -44,7 +52,8 @@ internal sealed partial class LoadOptions
     /// <summary>For a copied file with the content of another.</summary>
     public LoadPolicy Duplicates => Policy("duplicates", Enum.GetValues<LoadPolicy>()) ?? LoadPolicy.Warn;
 
-    public static LoadOptions Of(DeltaSnapshot? table) => new(
+    public static LoadOptions Of(DeltaSnapshot? table, string? dataset = null) => new(
+        dataset ?? table?.Dataset ?? "",
         from property in table?.Metadata.Configuration.AsEnumerable() ?? []
         where property.Key.StartsWith(Prefix, StringComparison.Ordinal) && property.Value is not null
         select KeyValuePair.Create(property.Key[Prefix.Length..], property.Value));
@@ -64,6 +73,7 @@ internal sealed partial class LoadOptions
     /// <exception cref="StorageException">It is not valid.</exception>
     public static async Task CheckAsync(string name, string? value, CancellationToken ct)
     {
+        name = WithoutFolder(name);
         if (!s_names.Contains(name))
         {
             throw new StorageException($"The table option '{name}' is not supported. The options are {string.Join(", ", s_names)}.")
@@ -74,11 +84,11 @@ internal sealed partial class LoadOptions
 
         if (value is null) return;
         if (value.Length is 0 or > MaxValueLength) throw Invalid(name, $"It takes 1 to {MaxValueLength} characters; RESET removes it.");
-        var options = new LoadOptions([new(name, value)]);
+        var options = new LoadOptions("", [new(name, value)]);
         _ = (options.NewColumns, options.MissingColumns, options.Duplicates, options._included.Value, options._excluded.Value);
         try
         {
-            await KnownColumns.None.WithAsync(options.Complete(TextOptions.None), ct);
+            await KnownColumns.None.WithAsync(options.Complete(TextOptions.None, ""), ct);
         }
         catch (FormatException e)
         {
@@ -98,32 +108,58 @@ internal sealed partial class LoadOptions
 
     /// <summary>The statement that sets an option.</summary>
     public static string Statement(string dataset, string name, string value) =>
-        $"ALTER TABLE {SqlText.Name(dataset)} SET ({name} = {SqlText.Literal(value)})";
+        $"ALTER TABLE {(dataset.Length == 0 ? "…" : SqlText.Name(dataset))} SET ({Assignment(name, value)})";
+
+    /// <summary>The statement that sets an option for a file's folder, or for the table if the option or the file has no folder.</summary>
+    /// <param name="dataset">The table.</param>
+    /// <param name="file">The file, as <see cref="For"/> takes it.</param>
+    /// <param name="name">The option.</param>
+    /// <param name="value">The option's value.</param>
+    public static string Statement(string dataset, string file, string name, string value) =>
+        Statement(dataset, s_ofWholeTable.Contains(name) ? name : FolderOption.NameFor(file, name), value);
 
     /// <summary>A message with statements in place of the command-line options that it recommends, which a blob cannot carry.</summary>
-    public static string WithStatements(string dataset, string message) => CommandLineOption().Replace(
+    /// <param name="dataset">The table.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="path">The blob's path, which begins with the table's folder.</param>
+    public static string WithStatements(string dataset, string message, string path) => CommandLineOption().Replace(
         RowFileOptions.WithoutHttpOptions(message)
             .Replace("ALTER TABLE …", $"ALTER TABLE {SqlText.Name(dataset)}", StringComparison.Ordinal),
-        option => Statement(dataset, option.Groups["name"].Value.Replace('-', '_'), option.Groups["value"].Value));
+        option => Statement(dataset, FileAt(path), option.Groups["name"].Value.Replace('-', '_'), option.Groups["value"].Value));
+
+    /// <summary>The name by which <see cref="For"/> takes a blob in a table's folder, or a file at a mounted path.</summary>
+    public static string FileAt(string path) =>
+        ConnectedName.Parse(path) is null ? path[(path.IndexOf('/') + 1)..] : $"{ConnectedStore.FileOf(path)}";
 
     /// <summary>The options as they stand between the parentheses of SET.</summary>
-    public string ToSql() => string.Join(", ", Values.Select(option => $"{option.Key} = {SqlText.Literal(option.Value)}"));
+    public string ToSql() => string.Join(", ", Values.Select(option => Assignment(option.Key, option.Value)));
 
-    /// <summary>The options of one file, with the table's where it has none.</summary>
-    public TextOptions Complete(TextOptions own)
+    /// <summary>The options of one file: the table's, overridden by those of its folders from the outermost to the innermost.</summary>
+    /// <param name="file">The path in the table's folder, or a name such as <c>lake:inbox/a.csv</c>.</param>
+    public LoadOptions For(string file)
     {
-        if (Values.Count == 0) return own;
-        var stored = s_ofText.Where(Values.ContainsKey).Aggregate(TextOptions.None, WithOption);
-        return new TextOptions(own.Decimal ?? stored.Decimal, own.DateOrder ?? stored.DateOrder)
-        {
-            Sheet = own.Sheet ?? Values.GetValueOrDefault("sheet"),
-            Variable = own.Variable,
-            Encoding = own.Encoding ?? stored.Encoding,
-            Separator = own.Separator ?? stored.Separator,
-            Header = own.Header ?? stored.Header,
-            Keep = own.Keep | stored.Keep,
-            Types = [.. own.Types.UnionBy(stored.Types, type => type.Key, StringComparer.OrdinalIgnoreCase)],
-        };
+        if (_ofFolders.Value.Count == 0) return this;
+        var values = Values.Where(option => !option.Key.Contains('/')).ToDictionary();
+        foreach (var (_, name, value) in FolderOption.Matching(_ofFolders.Value, file))
+            values[name] = name == "aliases" ? ColumnAliases.Combine(values.GetValueOrDefault(name), value)! : value;
+        return new LoadOptions(_dataset, values);
+    }
+
+    /// <summary>The options that come with a file, completed by those of its folders and its table.</summary>
+    /// <param name="own">The options of the upload or the path.</param>
+    /// <param name="path">The blob's path, which begins with the table's folder, or a mounted path.</param>
+    public TextOptions Complete(TextOptions own, string path) => Values.Count == 0 ? own : For(FileAt(path)).Merge(own, FileAt(path));
+
+    /// <summary>The sentence that names the aliases for a file that seems to have renamed columns; empty if none can help.</summary>
+    /// <param name="file">The file, as <see cref="For"/> takes it.</param>
+    /// <param name="added">The columns that only the file has.</param>
+    /// <param name="absent">The columns that only the table has.</param>
+    public string AdviseAliases(string file, IReadOnlyList<string> added, IReadOnlyList<string> absent)
+    {
+        // Parquet files join a table as they are.
+        if (added.Count == 0 || absent.Count == 0 || !TableFile.MayBe(file)) return "";
+        var aliases = ColumnAliases.Suggest(For(file).Values.GetValueOrDefault("aliases"), added, absent);
+        return $" If its sender has renamed columns, run {Statement(_dataset, file, "aliases", aliases)}.";
     }
 
     /// <summary>Whether the patterns leave a file out. The first segment of its path is the folder that they apply below.</summary>
@@ -135,6 +171,51 @@ internal sealed partial class LoadOptions
 
     private static StorageException Invalid(string name, string remedy) =>
         new($"The value of the table option '{name}' is not valid. {remedy}") { Code = ErrorCodes.InvalidQuery };
+
+    private static string Assignment(string name, string value) =>
+        $"{(name.Contains('/') ? SqlText.Literal(name) : name)} = {SqlText.Literal(value)}";
+
+    private static string WithoutFolder(string name)
+    {
+        try
+        {
+            if (FolderOption.Parse(name, "") is not { } option) return name;
+            return !s_ofWholeTable.Contains(option.Name) ? option.Name
+                : throw new FormatException($"'{option.Name}' applies to the whole table, so set it without a folder.");
+        }
+        catch (FormatException e)
+        {
+            throw new StorageException($"The table option '{name}' is not valid. {e.Message}", e) { Code = ErrorCodes.InvalidQuery };
+        }
+    }
+
+    private TextOptions Merge(TextOptions own, string file)
+    {
+        var stored = s_ofText.Where(Values.ContainsKey).Aggregate(TextOptions.None, WithOption);
+        // The options of an upload or a path are the user's decision on these very files, and only settle what is ambiguous.
+        var rules = new FormatRules(
+            own.Decimal is null ? Opposite("decimal", "point", "comma") : null,
+            own.DateOrder is null ? Opposite("date_order", "dmy", "mdy") : null);
+        return new TextOptions(own.Decimal ?? stored.Decimal, own.DateOrder ?? stored.DateOrder)
+        {
+            Sheet = own.Sheet ?? Values.GetValueOrDefault("sheet"),
+            Variable = own.Variable,
+            Encoding = own.Encoding ?? stored.Encoding,
+            Separator = own.Separator ?? stored.Separator,
+            Header = own.Header ?? stored.Header,
+            Keep = own.Keep | stored.Keep,
+            Types = [.. own.Types.UnionBy(stored.Types, type => type.Key, StringComparer.OrdinalIgnoreCase)],
+            Aliases = ColumnAliases.Combine(stored.Aliases, own.Aliases),
+            Currency = own.Currency ?? stored.Currency,
+            HasBrackets = own.HasBrackets ?? stored.HasBrackets,
+            HasQuotes = own.HasQuotes ?? stored.HasQuotes,
+            Trailer = own.Trailer ?? stored.Trailer,
+            Rules = rules is (null, null) ? null : rules,
+        };
+
+        string? Opposite(string name, string first, string second) =>
+            Values.TryGetValue(name, out var value) ? Statement(_dataset, file, name, value == first ? second : first) : null;
+    }
 
     private TextOptions WithOption(TextOptions options, string name)
     {
@@ -176,7 +257,8 @@ internal sealed partial class LoadOptions
     }
 
     [GeneratedRegex("""
-        (?<= )--(?<name>types|decimal|date-order|header|separator|encoding|keep|sheet) (?:'(?<value>[^']+)'|(?<value>\S*[^\s.,;]))
-        """)]
+        (?<=[ ])--(?<name>types|decimal|date-order|header|separator|encoding|keep|sheet|currency|negatives|quoting|trailer)
+        [ ](?:'(?<value>[^']+)'|(?<value>\S*[^\s.,;]))
+        """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex CommandLineOption();
 }

@@ -25,7 +25,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
 {
     private static readonly StringComparer s_names = StringComparer.OrdinalIgnoreCase;
 
-    private readonly LoadOptions _options = LoadOptions.Of(table);
+    private readonly LoadOptions _options = LoadOptions.Of(table, dataset);
 
     /// <summary>The files that were copied, by name. Nobody reads their warnings, so they are held to more than uploads.</summary>
     public IReadOnlyDictionary<string, Delivery> Copies { get; init; } = new Dictionary<string, Delivery>();
@@ -99,12 +99,15 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         var findings = FindingsOf(record.Name, file).Findings;
         var described = record.With(findings, CheckColumns(record, file, first));
         var loss = findings.Defects.FirstOrDefault(defect => defect.Kind != ReadDefectKind.Subtotals);
-        if (loss is null || _options.MissingColumns != LoadPolicy.Reject) return described;
+        if (loss is null || _options.For(record.ShownName()).MissingColumns != LoadPolicy.Reject) return described;
+        var trailer = $" If its last line is a trailer, name that line's first value: {Statement(record, "trailer", "TEXT")}.";
         throw Rejected(record, loss.Kind == ReadDefectKind.TruncatedRow
-            ? "lacks values in its last row, so it may be truncated. Deliver the whole file."
-            : $"lacks values. {loss.Describe()} Deliver a corrected file, "
-                + $"or run {LoadOptions.Statement(dataset, "missing_columns", "warn")}.");
+            ? $"lacks values in its last row, so it may be truncated. Deliver the whole file.{trailer}"
+            : $"lacks values. {loss.Describe()} Deliver a corrected file, or run {Statement(record, "missing_columns", "warn")}."
+                + (loss.Kind == ReadDefectKind.ShortRows ? trailer : ""));
     }
+
+    private string Statement(FileRecord file, string option, string value) => LoadOptions.Statement(dataset, file.ShownName(), option, value);
 
     private Delivery FindingsOf(string name, DatasetFile file)
     {
@@ -121,25 +124,27 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         var own = file.Footer.Columns.Select(column => column.Name).Union(TakesSchema ? [] : table!.Metadata.PartitionColumns).ToList();
         var added = own.Except(expected.Select(column => column.Name), s_names).ToList();
         var absent = expected.ExceptBy(own, column => column.Name, s_names).ToList();
+        var policy = _options.For(record.ShownName()).MissingColumns;
+        var aliases = _options.AdviseAliases(record.ShownName(), added, absent.ConvertAll(column => column.Name));
         if (added.Count > 0 && _options.NewColumns == LoadPolicy.Reject)
         {
-            throw Rejected(record, $"has {ReadReport.Names(added)}, which the table lacks. Correct its header, "
-                + $"or run {LoadOptions.Statement(dataset, "new_columns", "allow")}.");
+            throw Rejected(record, $"has {ReadReport.Names(added)}, which the table lacks.{aliases} Correct its header, "
+                + $"or to add columns, run {LoadOptions.Statement(dataset, "new_columns", "allow")}.");
         }
 
-        if (record.Rows == 0 || (_options.MissingColumns is null && HasOptionalColumns(record))) return null;
-        var remedy = $"run {LoadOptions.Statement(dataset, "missing_columns", "warn")}.";
-        if (added.Count > 0 && absent.Count > 0 && _options.MissingColumns is null && Copies.ContainsKey(record.Name))
+        if (record.Rows == 0 || (policy is null && HasOptionalColumns(record))) return null;
+        var remedy = $"run {Statement(record, "missing_columns", "warn")}.";
+        if (added.Count > 0 && absent.Count > 0 && policy is null && Copies.ContainsKey(record.Name))
         {
             throw Rejected(record, "seems to have a renamed or missing header: "
                 + $"it lacks {ReadReport.Names([.. absent.Select(column => column.Name)])} "
-                + $"and has {ReadReport.Names(added)}. Correct the header. To load it as it is, {remedy}");
+                + $"and has {ReadReport.Names(added)}.{aliases} Correct the header. To load it as it is, {remedy}");
         }
 
         var missing = absent.Where(column => column.Default is null).Select(column => column.Name).ToList();
-        if (missing.Count == 0 || _options.MissingColumns == LoadPolicy.Allow) return null;
-        return _options.MissingColumns == LoadPolicy.Reject
-            ? throw Rejected(record, $"lacks {ReadReport.Names(missing)}. Correct its header, or {remedy}")
+        if (missing.Count == 0 || policy == LoadPolicy.Allow) return null;
+        return policy == LoadPolicy.Reject
+            ? throw Rejected(record, $"lacks {ReadReport.Names(missing)}.{aliases} Correct its header, or {remedy}")
             : FileDefect.OfMissingColumns(record, missing);
     }
 

@@ -110,12 +110,14 @@ internal static class TableFile
     // A file that has types keeps them, except where the options say otherwise. The commit checks it against the table's.
     private static async Task<string> CastAsync(string parquet, string name, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
-        if (context.Options.Types.Count == 0) return parquet;
+        if (context.Options.Types.Count == 0 && context.Options.Aliases is null) return parquet;
         var footer = await FooterReader.ReadAsync(parquet, name, ct);
-        var casts = footer.Columns.Select(column => context.Known.TypeOf(column.Name) is { Source: TypeSource.Option } given
-            ? new ColumnCast(column.Name, given.Type) { From = column.Type, Source = given.Source }
-            : new ColumnCast(column.Name, footer.OriginalType(column)) { From = column.Type }).ToList();
-        if (casts.TrueForAll(cast => cast.Source is null)) return parquet;
+        List<string> written = [.. footer.Columns.Select(column => column.Name)];
+        var names = ColumnAliases.Parse(context.Options.Aliases).Apply(written);
+        var casts = footer.Columns.Zip(names, (column, own) => context.Known.TypeOf(own!) is { Source: TypeSource.Option } given
+            ? new ColumnCast(own!, given.Type) { From = column.Type, Source = given.Source }
+            : new ColumnCast(own!, footer.OriginalType(column)) { From = column.Type }).ToList();
+        if (casts.TrueForAll(cast => cast.Source is null) && names.SequenceEqual(written)) return parquet;
         await NewParquet.CheckAsync(parquet, name, ct);
         var target = folder.File("typed.parquet");
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });

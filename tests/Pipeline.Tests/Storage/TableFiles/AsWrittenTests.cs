@@ -148,7 +148,7 @@ public sealed class AsWrittenTests : IDisposable
 
     [Fact]
     [Trait("Tier", "Full")]
-    public async Task Convert_Workbook_KeepsItsStringsAndReportsItsErrors()
+    public async Task Convert_Workbook_KeepsItsCodes_AndReportsItsConversionsAndErrors()
     {
         using var book = new XLWorkbook();
         XLCellValue[] cells = ["phone", "version", "share", "+4930123", "1.10", 0.5, "+1555", "1.1", XLError.DivisionByZero];
@@ -158,7 +158,8 @@ public sealed class AsWrittenTests : IDisposable
 
         var (table, hint) = await ReadAsync("a.xlsx", TextOptions.None);
 
-        Assert.Equal("phone VARCHAR, version VARCHAR, share DOUBLE: +4930123|1.10|0.5 +1555|1.1|null", table);
+        Assert.Equal("phone VARCHAR, version DOUBLE, share DOUBLE: +4930123|1.1|0.5 +1555|1.1|null", table);
+        Assert.Contains("Converted 2 values in 'version' from strings", hint, StringComparison.Ordinal);
         Assert.Contains("1 error such as #DIV/0!", hint, StringComparison.Ordinal);
     }
 

@@ -8,6 +8,8 @@ internal sealed class NumberSpeller(DuckDbType type, CellColumn column, ReadCont
 {
     private readonly string _target = column.Wanted is { } wanted && !column.IsStrict ? wanted.Type : type.Name;
 
+    private readonly NumberStyle _style = new(context.Options);
+
     private bool IsFloat => type.Name is "FLOAT" or "DOUBLE";
 
     public override bool TrySpell(Cell cell, out string? spelled)
@@ -24,7 +26,7 @@ internal sealed class NumberSpeller(DuckDbType type, CellColumn column, ReadCont
         if (IsFloat && TextNumbers.IsInfinity(value)) return value[0] == '-' ? "-inf" : "inf";
         Span<char> buffer = stackalloc char[TextNumbers.MaxLength + 1];
         var mark = kind == CellKind.Literal ? DecimalMark.Point : Column.Form.Mark;
-        if (!TextNumbers.TryRead(value, mark, buffer, out var numeral)) return null;
+        if (!TextNumbers.TryRead(_style.Strip(value), mark, buffer, out var numeral)) return null;
         if (numeral.HasLeadingZero || numeral.HasPlus) Count(CellChange.DroppedPrefix);
         if (kind == CellKind.String && !Column.IsStrict) Count(CellChange.TypedString);
         var plain = buffer[..numeral.Length];

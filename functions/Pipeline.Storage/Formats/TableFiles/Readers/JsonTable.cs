@@ -19,12 +19,13 @@ internal static class JsonTable
         await CheckDepthAsync(file, ct);
         var member = isLines ? null : FindWrappedRows(file, context);
         var (names, seen) = Profile(file, member, context, ct);
+        context = context with { IsJson = true };
         var columns = new TypeChooser(context, seen, prefersPoint: true).Choose([.. names.Select(name => name.Length == 0 ? null : name)]);
         if (columns.Count == 0) throw NoObjects();
         using (var start = new JsonCells(file, member)) TextHints.Report(start, columns, seen, hasHeader: false, context.Report);
         using var reader = new JsonCells(file, member);
         var target = folder.File("table.parquet");
-        await CellConverter.ConvertAsync(reader, columns, context with { IsJson = true }, target, folder, ct);
+        await CellConverter.ConvertAsync(reader, columns, context, target, folder, ct);
         return target;
     }
 

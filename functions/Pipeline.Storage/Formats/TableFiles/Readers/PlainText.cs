@@ -171,7 +171,7 @@ internal static class PlainText
     public static async Task<TextLayout?> GuessAsync(
         Func<long, byte[], Task<int>> read, long size, ReadContext context, CancellationToken ct)
     {
-        if (context.Options.Encoding is not null) return null;
+        if (context.Options is not { Encoding: null, Trailer: null }) return null;
         var head = new byte[Block];
         var length = await read(0, head);
         if (head.AsSpan(0, length).Contains((byte)0) || !head.AsSpan(0, length).Contains((byte)'\n')) return null;

@@ -4,16 +4,20 @@ namespace Pipeline.Storage;
 internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellReader
 {
     private const string QuoteAdvice = "Enclose each value that has a quote in quotes, and double each quote inside the value.";
+    private const string UnquotedAdvice = "If the file's writer never quotes, use --quoting off.";
 
     private readonly TextRecords _reader =
         new(dialect.Escape == QuoteEscape.Backslash ? BackslashEscapes.Translate(text) : text, dialect.Separator, dialect.HasQuotes);
 
     private readonly int _namedColumns = dialect.HeaderLine == 0 ? dialect.Names.Count : dialect.Names.Count(name => name is not null);
+    private readonly TrailerLines? _trailer = dialect.Trailer is null ? null : new TrailerLines(dialect.Trailer);
     private char[] _unescaped = [];
     private long _emptyRows;
     private long _shortRows;
     private long _missingValues;
     private long _fences;
+    private long _trailerStart;
+    private long _trailerLines;
     private bool _isShort;
 
     /// <inheritdoc/>
@@ -24,6 +28,20 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
 
     /// <summary>The number of lines that the current row spans.</summary>
     public int Lines { get; private set; }
+
+    /// <summary>The first value of the current row; empty if the row has none.</summary>
+    public ReadOnlySpan<char> FirstValue
+    {
+        get
+        {
+            for (var i = 0; i < Count; i++)
+            {
+                if (this[i].Text.Trim() is { IsEmpty: false } value) return value;
+            }
+
+            return default;
+        }
+    }
 
     /// <inheritdoc/>
     public Cell this[int column]
@@ -56,7 +74,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
             // The quotes of a title or a header matter only if they may have taken rows.
             if (Line >= dialect.FirstLine || Lines > 1) CheckQuotes();
             if (Line < dialect.FirstLine) continue;
-            if (IsSkipped()) continue;
+            if (IsSkipped() || IsTrailer()) continue;
             _isShort = Count < _namedColumns;
             if (_isShort) CountShortRow();
             return true;
@@ -74,6 +92,7 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
             report.Add($"Skipped {ReadReport.Plural(_emptyRows, dialect.KeepsEmptyRows ? "blank line" : "empty row")}.{advice}");
         }
 
+        if (_trailerLines > 0) report.Add($"Skipped {ReadReport.Plural(_trailerLines, "trailer line")}.");
         if (_fences > 0) report.Add($"Skipped {ReadReport.Plural(_fences, "line")} with only a Markdown fence.");
         if (_shortRows > 0) report.Add($"Filled {ReadReport.Plural(_shortRows, "row")} with nulls, for lack of values at the end.");
         var kind = _isShort && _shortRows == 1 ? ReadDefectKind.TruncatedRow : ReadDefectKind.ShortRows;
@@ -87,8 +106,23 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     {
         if (_reader.Error == QuoteError.None) return;
         throw new QuotingException(_reader.Error == QuoteError.Unterminated
-            ? $"Unterminated quote in line {Line}. Escape a quote inside a value by doubling it."
-            : $"A value in line {Line} begins with a quote, but no quote closes the value at its end. {QuoteAdvice}");
+            ? $"Unterminated quote in line {Line}. Escape a quote inside a value by doubling it. {UnquotedAdvice}"
+            : $"A value in line {Line} begins with a quote, but no quote closes the value at its end. {QuoteAdvice} {UnquotedAdvice}");
+    }
+
+    private bool IsTrailer()
+    {
+        if (_trailer is null) return false;
+        if (_trailer.Matches(FirstValue))
+        {
+            if (_trailerLines++ == 0) _trailerStart = Line;
+            return true;
+        }
+
+        if (_trailerLines == 0) return false;
+        if (FirstValue.IsEmpty) return true;
+        throw new FormatException($"Line {Line} follows the trailer in line {_trailerStart}. "
+            + $"Correct the file, or if line {Line} is no row either, {TrailerLines.Advise(dialect, [FirstValue.ToString()])}");
     }
 
     // Where quotes enclose nothing, such a row may be a piece of a quoted value with a line break.

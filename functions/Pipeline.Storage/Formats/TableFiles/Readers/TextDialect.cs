@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Storage;
 
@@ -33,11 +34,16 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     /// <summary>Whether spaces alone are a value.</summary>
     public bool KeepsSpaces { get; init; }
 
+    /// <summary>The option that names the <see cref="TrailerLines"/>; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Trailer { get; init; }
+
     /// <summary>Detects the dialect of a file: its escapes from all of it, the rest from its beginning.</summary>
     /// <exception cref="FormatException">It has no rows.</exception>
     public static TextDialect Read(string file, Encoding encoding, ReadContext context, CancellationToken ct)
     {
-        var escape = BackslashEscapes.Detect(file, encoding, context.Options.Separator is { } only ? [only] : s_separators, ct);
+        var separators = context.Options.Separator is { } only ? [only] : s_separators;
+        var escape = context.Options.HasQuotes == false ? default : BackslashEscapes.Detect(file, encoding, separators, ct);
         BackslashEscapes.Report(escape, context.Report);
         var raw = TextEncodings.Read(file, encoding);
         using var text = escape == QuoteEscape.Backslash ? BackslashEscapes.Translate(raw) : raw;
@@ -58,24 +64,27 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
             throw new FormatException("Its separator is not supported. Use a tab, or a printable ASCII character other than \" and #.");
 
         var firstLine = named is null ? 1 : 2;
-        var candidates = from hasQuotes in mayLackQuotes ? [true, false] : (bool[])[true]
+        var (quoting, trailer) = (mayLackQuotes ? context.Options.HasQuotes : true, new TrailerLines(context.Options.Trailer));
+        var candidates = from hasQuotes in quoting is { } known ? [known] : (bool[])[true, false]
                          from separator in given is { } only ? [only] : s_separators
-                         select Split(sample, separator, hasQuotes, firstLine);
+                         select Split(sample, separator, hasQuotes, firstLine, trailer);
         var best = candidates.MaxBy(candidate => candidate.Regularity)!;
         if (best.Rows.Count == 0) throw new FormatException("It has no rows.");
-        if (given is null && HasOneColumn(sample, best, context)) best = Split(sample, NoSeparator, hasQuotes: true, firstLine);
-        if (!best.HasQuotes) context.Report.Add(UnquotedFiles.Note);
+        if (given is null && HasOneColumn(sample, best, context)) best = Split(sample, NoSeparator, quoting ?? true, firstLine, trailer);
+        if (!best.HasQuotes && quoting is null) context.Report.Add(UnquotedFiles.Note);
         return TextHeader.Find(best, firstLine, context) with
         {
             KeepsEmptyRows = context.Options.Keep.HasFlag(KeepOptions.EmptyRows),
             KeepsSpaces = context.Options.Keep.HasFlag(KeepOptions.Spaces),
+            Trailer = context.Options.Trailer,
         };
     }
 
     private static bool HasOneColumn(string sample, TextSample best, ReadContext context)
     {
         // Quotes hide the separator.
-        var quoted = best.HasQuotes ? best : Split(sample, best.Separator, hasQuotes: true, firstLine: 1);
+        var quoted = best.HasQuotes || context.Options.HasQuotes == false ? best
+            : Split(sample, best.Separator, hasQuotes: true, firstLine: 1, new TrailerLines(context.Options.Trailer));
         if (best.Width == 1 || quoted.Rows.TrueForAll(row => row.Cells.Length == 1)) return true;
         if (context.Options.Header is not (null or 1) || !TextHeader.IsNameAboveValues(best)) return false;
         var separator = best.Separator == '\t' ? "tab" : $"'{best.Separator}'";
@@ -84,7 +93,7 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
         return true;
     }
 
-    private static TextSample Split(string sample, char separator, bool hasQuotes, int firstLine)
+    private static TextSample Split(string sample, char separator, bool hasQuotes, int firstLine, TrailerLines trailer)
     {
         var rows = new List<SampleRow>();
         using var reader = new TextCells(new StringReader(sample), new TextDialect(separator, hasQuotes, 1, []));
@@ -94,6 +103,7 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
             if (row.Line >= firstLine && row.Cells.Any(cell => cell.Length > 0)) rows.Add(row);
         }
 
+        while (rows.Count > 1 && trailer.Matches(TrailerLines.FirstValue(rows[^1]))) rows.RemoveAt(rows.Count - 1);
         return new TextSample(separator, hasQuotes, rows);
     }
 }

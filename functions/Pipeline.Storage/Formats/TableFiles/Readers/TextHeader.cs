@@ -28,7 +28,8 @@ internal static class TextHeader
                 + "To start elsewhere, use --header LINE; --header 0 reads every line as a row.");
         }
 
-        if (!first.Cells.Any(IsValue) || first.Cells.All(context.Known.Contains)) return WithHeader(sample, first);
+        var names = first.Cells.Select(ColumnAliases.Parse(context.Options.Aliases).NameOf);
+        if (!first.Cells.Any(IsValue) || names.All(context.Known.Contains)) return WithHeader(sample, first);
         if (HasNamesThatLookLikeValues(first, below))
         {
             context.Report.Add($"Line {first.Line} is read as the header, though it has numbers or dates. If it is a row, use --header 0.");

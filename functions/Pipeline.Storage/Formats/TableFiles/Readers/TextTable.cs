@@ -32,7 +32,8 @@ internal static class TextTable
         string workbook, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
         var (file, sheet, durations) = await Workbook.ToTextAsync(workbook, context.Options.Sheet, context.Report, folder);
-        context = context with { Options = context.Options with { Separator = Workbook.Separator }, DurationColumns = durations };
+        var options = context.Options with { Separator = Workbook.Separator };
+        context = context with { Options = options, DurationColumns = durations, IsWorkbook = true };
         using var start = PortableFile.OpenText(file);
         var dialect = TextDialect.Read(start, context, mayLackQuotes: false) with { QuotesStrings = true };
         var target = folder.File("table.parquet");
@@ -61,7 +62,7 @@ internal static class TextTable
             ct.ThrowIfCancellationRequested();
             AddTotal();
             CheckWidth(reader, columns.Count, dialect);
-            var isTotal = StartsWithTotal(reader);
+            var isTotal = TextValues.IsTotal(reader.FirstValue);
             if (isTotal) totalLine = reader.Line;
             for (var i = 0; i < columns.Count; i++)
             {
@@ -71,16 +72,23 @@ internal static class TextTable
             }
         }
 
-        if (columns.Zip(total).Any(c => c.First.Point.IsSum(c.Second.Text.Trim()) || c.First.Comma.IsSum(c.Second.Text.Trim())))
-            throw new FormatException($"Line {totalLine} is the total of the rows above it. Delete it, as it would be counted twice.");
+        if (columns.Zip(TotalNumbers()).Any(c => c.First.Point.IsSum(c.Second) || c.First.Comma.IsSum(c.Second)))
+        {
+            var label = total.Select(cell => cell.Text.Trim()).First(text => text.Length > 0);
+            throw new FormatException($"Line {totalLine} is the total of the rows above it. Delete it, as it would be counted twice, "
+                + $"or {TrailerLines.Advise(dialect, [label])}");
+        }
+
         AddTotal();
         reader.Report(report);
         return rows;
 
+        List<string> TotalNumbers() => [.. columns.Zip(total, (column, cell) => column.Style.Strip(cell.Text.Trim()).ToString())];
+
         void AddTotal()
         {
             if (total.Count == 0) return;
-            if (IsSubtotal(columns, total.ConvertAll(cell => cell.Text.Trim()))) report.Add(new ReadDefect(ReadDefectKind.Subtotals));
+            if (IsSubtotal(columns, TotalNumbers())) report.Add(new ReadDefect(ReadDefectKind.Subtotals));
             foreach (var (column, (kind, value)) in columns.Zip(total))
             {
                 column.Add(new Cell(kind, value));
@@ -123,13 +131,14 @@ internal static class TextTable
         }
         catch (QuotingException) when (dialect is { QuotesStrings: false, Escape: not QuoteEscape.Backslash })
         {
-            if (!UnquotedFiles.Matches(Open(), dialect, ct)) throw;
+            if (context.Options.HasQuotes == true || !UnquotedFiles.Matches(Open(), dialect, ct)) throw;
             context.Report.Add(UnquotedFiles.Note);
             dialect = dialect with { HasQuotes = false };
             seen = ProfileColumns();
         }
 
         var layout = Choose(dialect, seen, Open, context);
+        TrailerLines.RejectUndeclared(Open, layout, seen, context);
         using var reader = new TextCells(Open(), dialect);
         await CellConverter.ConvertAsync(reader, layout.Columns, context, target, folder, ct);
         return layout;
@@ -159,16 +168,6 @@ internal static class TextTable
     {
         var numbers = columns.Zip(row).Where(cell => TextValues.IsNumber(cell.Second)).ToList();
         return numbers.Count > 0 && numbers.TrueForAll(n => n.First.Point.IsSubtotal(n.Second) || n.First.Comma.IsSubtotal(n.Second));
-    }
-
-    private static bool StartsWithTotal(TextCells row)
-    {
-        for (var i = 0; i < row.Count; i++)
-        {
-            if (row[i].Text.Trim() is { IsEmpty: false } value) return TextValues.IsTotal(value);
-        }
-
-        return false;
     }
 
     // Names of several lines are common in spreadsheets, and of no use in SQL.

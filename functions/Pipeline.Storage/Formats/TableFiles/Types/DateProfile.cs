@@ -39,6 +39,9 @@ internal sealed class DateProfile(DateOrder? given)
     /// <summary>Whether a cell is like 01.02.2026, and none like 13.02.2026 shows that the day is first.</summary>
     public bool AssumesDayFirst => HasAmbiguousDots && !HasDayFirstDots;
 
+    /// <summary>The first cell that is a date only in the other order than the given one; null if there is none.</summary>
+    public string? Contradiction { get; private set; }
+
     /// <summary>The first date with a two-digit year; null if there is none.</summary>
     public string? ShortYear { get; private set; }
 
@@ -57,6 +60,8 @@ internal sealed class DateProfile(DateOrder? given)
         {
             isMonthFirst = TextValues.TryMoment(value, DateOrder.Mdy, out var monthFirst, out var otherHasTime, out var otherOffset);
             var differs = isDayFirst && isMonthFirst && dayFirst != monthFirst;
+            if (given is not null && isDayFirst != isMonthFirst && isDayFirst != (given == DateOrder.Dmy))
+                Contradiction ??= value.ToString();
             hasTime |= otherHasTime;
             offset ??= otherOffset;
             if (given != DateOrder.Mdy && TextValues.IsDottedDate(value))

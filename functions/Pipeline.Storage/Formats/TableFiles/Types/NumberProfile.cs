@@ -24,6 +24,9 @@ internal sealed class NumberProfile(DecimalMark mark)
     /// <summary>Whether every cell is a number.</summary>
     public bool Fits { get; private set; } = true;
 
+    /// <summary>The first cell that is not a number; null if there is none.</summary>
+    public string? Misfit { get; private set; }
+
     /// <summary>Whether there is a finite number.</summary>
     public bool HasNumbers => _count > 0;
 
@@ -76,6 +79,7 @@ internal sealed class NumberProfile(DecimalMark mark)
         Span<char> buffer = stackalloc char[TextNumbers.MaxLength + 1];
         if (!Fits || !TextNumbers.TryRead(value, kind == CellKind.Literal ? DecimalMark.Point : mark, buffer, out var numeral))
         {
+            Misfit ??= value.ToString();
             Fits = false;
             return null;
         }

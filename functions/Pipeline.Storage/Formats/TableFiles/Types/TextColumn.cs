@@ -8,9 +8,22 @@ namespace Pipeline.Storage;
 /// <param name="hasDurations">Whether a workbook formats some of them as durations.</param>
 internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
 {
+    private const int MaxUnreadAmounts = 8;
+
+    private readonly List<Amount> _unreadAmounts = [];
+    private bool _hasOnlyAmounts = true;
     private bool _isTruth = true;
     private bool _isUuid = true;
     private bool _isTimeOfDay = true;
+
+    /// <summary>Which amounts are numbers.</summary>
+    public NumberStyle Style { get; } = new(options);
+
+    /// <summary>One cell for each form of amount that the options do not allow, up to the first cell that is no amount.</summary>
+    public IReadOnlyList<Amount> UnreadAmounts => _unreadAmounts;
+
+    /// <summary>The cell after which the column can only have strings; null if there is none.</summary>
+    public string? FirstWord { get; private set; }
 
     /// <summary>The cells as numbers with a decimal point.</summary>
     public NumberProfile Point { get; } = new(DecimalMark.Point);
@@ -93,6 +106,7 @@ internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
             HasLiterals |= cell.Kind == CellKind.Literal;
             HasPaddedStrings |= cell.Kind == CellKind.String && value.Length < cell.Text.Length;
             if (MayBeTyped) AddScalar(cell.Kind, value);
+            if (_hasOnlyAmounts && !Point.Fits && !Comma.Fits) AddAmount(Style.Strip(value));
         }
     }
 
@@ -120,11 +134,26 @@ internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
         _isUuid = _isUuid && kind == CellKind.String && Guid.TryParseExact(value, "D", out _) && !value.ContainsAnyInRange('A', 'F');
         _isTimeOfDay = _isTimeOfDay && IsTime(kind, value);
         IsIpAddress = IsIpAddress && value.Count('.') == 3 && IPAddress.IsValid(value);
-        var point = Point.Add(kind, value);
-        var comma = Comma.Add(kind, value);
-        if (point is not null && comma is not null && point != comma) AmbiguousNumber ??= value.ToString();
+        var number = Point.Fits || Comma.Fits ? Style.Strip(value) : value;
+        var point = Point.Add(kind, number);
+        var comma = Comma.Add(kind, number);
+        if (point is not null && comma is not null && point != comma) AmbiguousNumber ??= number.ToString();
         Dates.Add(value);
-        if (HasScalars && !MayBeTyped) Odd = value.ToString();
+        if (!MayBeTyped) FirstWord = value.ToString();
+        if (HasScalars) Odd = FirstWord;
         HasScalars = true;
+    }
+
+    private void AddAmount(ReadOnlySpan<char> value)
+    {
+        if (Amount.Parse(value) is not { IsLikely: true } amount)
+        {
+            _hasOnlyAmounts = TextValues.IsNumber(value.ToString());
+            return;
+        }
+
+        if (!_unreadAmounts.Exists(other => (other.Currency, other.HasBrackets) == (amount.Currency, amount.HasBrackets)))
+            _unreadAmounts.Add(amount);
+        _hasOnlyAmounts = _unreadAmounts.Count < MaxUnreadAmounts;
     }
 }

@@ -28,7 +28,7 @@ internal static partial class TextHints
         var hints = inferred.Select(column =>
         {
             var values = rows.Select(row => row[column.Index]).Where(value => !TextValues.IsNothing(value)).ToList();
-            return column.Form.Type == TextType.Text ? OddValue(column, values, seen[column.Index].Odd) : SerialDate(column, values);
+            return column.Form.Type == TextType.Text ? OddValue(column, values, seen[column.Index]) : SerialDate(column, values);
         }).OfType<Hint>().Take(MaxHints + 1).ToList();
         foreach (var hint in hints.Take(MaxHints)) report.Add(hint.Text, hint.WithValues);
         if (hints.Count > MaxHints) report.Add("More columns have similar issues.");
@@ -63,23 +63,24 @@ internal static partial class TextHints
             cells.Where(cell => cell.Length > 0).ToList() is { Count: > 1 } values && values.TrueForAll(TextValues.IsValue);
     }
 
-    private static Hint? OddValue(CellColumn column, List<string> values, string? later)
+    private static Hint? OddValue(CellColumn column, List<string> values, TextColumn cells)
     {
         if (values.Count < 2) return null;
         var cause = $"Column '{column.Name}' is read as text because";
+        var advice = cells.UnreadAmounts.Count > 0 ? cells.Style.Advise(cells.UnreadAmounts) : null;
         if (UnitOf(values[0]) is { Length: > 0 } unit && values.TrueForAll(value => UnitOf(value) == unit))
         {
             return new Hint($"{cause} its numbers have a unit.",
-                $"{cause} its numbers include '{unit}'. Remove that to read them as numbers.");
+                $"{cause} its numbers include '{unit}'. {advice ?? "Remove that to read them as numbers."}");
         }
 
         var fitting = values.Count(TextValues.IsValue);
         if (fitting * 2 <= values.Count) return null;
-        var odd = fitting == values.Count ? later : values.Find(value => !TextValues.IsValue(value));
+        var odd = fitting == values.Count ? cells.Odd : values.Find(value => !TextValues.IsValue(value));
         // Codes such as 01067 are read as strings on purpose.
         if (odd is null || (odd[0] == '0' && odd.All(char.IsAsciiDigit))) return null;
         const string Rest = "is not a number or date like the other values. Correct it, or skip it with try_cast in the query.";
-        return new Hint($"{cause} a value {Rest}", $"{cause} '{odd}' {Rest}");
+        return new Hint($"{cause} a value {Rest}", $"{cause} '{odd}' {Rest} {advice}".TrimEnd());
     }
 
     private static Hint? SerialDate(CellColumn column, List<string> values)

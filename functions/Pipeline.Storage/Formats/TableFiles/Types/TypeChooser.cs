@@ -19,7 +19,7 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
 
     private readonly TextOptions _options = context.Options;
     private readonly ReadReport _report = context.Report;
-    private readonly bool _hasDecimalCommas = seen.Any(HasOnlyDecimalCommas);
+    private readonly bool _hasDecimalCommas = seen.Any(cells => HasOnlyDecimalCommas(cells) && (context.IsWorkbook || !cells.HasStrings));
     private readonly List<DateOrder> _orders = [.. seen.Select(column => column.Dates.Order).OfType<DateOrder>().Distinct()];
     private readonly List<(string Column, string Value, DateOrder Order)> _shortYears = [];
 
@@ -35,15 +35,18 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
         var columns = new List<CellColumn>();
         var taken = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         var renamed = new List<string>();
+        var check = new FormatCheck(context, seen, isCommaSeparated: prefersPoint && context is { IsWorkbook: false, IsJson: false });
+        var aliased = ColumnAliases.Parse(_options.Aliases)
+            .Apply([.. seen.Select((cells, index) => names[index] ?? (cells.HasValues ? $"column{index + 1}" : null))]);
         foreach (var (index, cells) in seen.Index())
         {
-            if (names[index] is null && !cells.HasValues) continue;
-            var written = names[index] ?? $"column{index + 1}";
+            if (aliased[index] is not { } written) continue;
             var name = written;
             for (var number = 2; !taken.Add(name); number++) name = $"{written}_{number}";
             if (name != written) renamed.Add(name);
             try
             {
+                check.Check(name, cells, LookLikeQuantities(cells));
                 columns.Add(Choose(index, name, cells) with { HasQuotedEmpty = cells.HasQuotedEmpty });
             }
             catch (FormatException e)
@@ -69,7 +72,7 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
                 : new TextForm(TextType.Nested) { Exact = shape.TypeOf(leaves => Infer(name, leaves)) };
         }
 
-        if (!cells.HasScalars || cells.HasPaddedStrings) return default;
+        if (!cells.HasScalars || (cells.HasPaddedStrings && !(context.IsWorkbook && AreQuantities(cells)))) return default;
         if (cells.OtherType is { } other) return cells.HasNullStrings && !cells.HasLiterals ? default : new TextForm(other);
         if (AreQuantities(cells)) return InferNumber(name, cells, cells.Numbers(ChooseMark(name, cells)));
         return cells.Dates is { Fits: true, HasDates: true, Type: not TextType.Text }
@@ -123,15 +126,17 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
         return new TextForm(cells.Dates.Type, Order: ChooseOrder(name, cells.Dates));
     }
 
-    private bool AreQuantities(TextColumn cells)
+    private bool AreQuantities(TextColumn cells) =>
+        LookLikeQuantities(cells) && (cells.Point.Fits || _options.Decimal != DecimalMark.Point);
+
+    private bool LookLikeQuantities(TextColumn cells)
     {
         var numbers = cells.Point.Fits ? cells.Point : cells.Comma;
         if (!numbers.Fits || !numbers.HasNumbers || numbers.HasCodes || cells.IsIpAddress) return false;
-        if (!cells.Point.Fits && _options.Decimal == DecimalMark.Point) return false;
         if (numbers is { HasLargeIntegers: true, HasFractions: false })
             return cells.HasLiterals && numbers.Digits <= TextNumbers.DecimalDigits;
         // A decimal mark in the options says that the file has numbers as strings.
-        if (!cells.HasStrings || _options.Decimal is not null) return true;
+        if (!cells.HasStrings || context.IsWorkbook || _options.Decimal is not null) return true;
         var isExact = numbers.DoubleFit == FloatFit.Exact || !numbers.HasFractions || numbers.FixedDecimals is not null;
         return numbers.KeepsStrings && (cells.HasLiterals || (isExact && !cells.HasNullStrings));
     }
@@ -185,7 +190,7 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
         if (_options.Decimal is { } given) return given;
         if (cells.AmbiguousNumber is not { } number) return DecimalMark.Point;
         // Another column never chooses the mark, but it can make the default doubtful.
-        if (!prefersPoint || (_hasDecimalCommas && !cells.HasStrings))
+        if (!prefersPoint || (_hasDecimalCommas && (context.IsWorkbook || !cells.HasStrings)))
         {
             _ = TextValues.TryNumber(number, DecimalMark.Point, out var point);
             _ = TextValues.TryNumber(number, DecimalMark.Comma, out var comma);
@@ -239,8 +244,7 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
         _report.Add($"{rule}. {advice}", $"{rule}: {example}. {advice}");
     }
 
-    private static bool HasOnlyDecimalCommas(TextColumn cells) =>
-        cells is { Point.Fits: false, Comma.Fits: true, IsIpAddress: false, HasStrings: false };
+    private static bool HasOnlyDecimalCommas(TextColumn cells) => cells is { Point.Fits: false, Comma.Fits: true, IsIpAddress: false };
 
     private static string Widen(string type, NumberProfile numbers)
     {

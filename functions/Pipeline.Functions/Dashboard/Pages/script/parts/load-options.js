@@ -17,6 +17,11 @@ const FIELDS = [
   ["sheet", "Sheet", text("the only one")],
   ["types", "Column types", text("detected")],
   ["keep", "Keep", text("default")],
+  ["aliases", "Column aliases", text("none")],
+  ["currency", "Currency signs", text("none")],
+  ["negatives", "Negative numbers", choice("minus", "brackets")],
+  ["quoting", "Quoting", choice("on", "off")],
+  ["trailer", "Trailer lines", text("none")],
   ["include", "Files to load", text("all")],
   ["exclude", "Files to ignore", text("none")],
   ["new_columns", "New columns", choice("allow", "reject")],
@@ -24,7 +29,7 @@ const FIELDS = [
   ["duplicates", "Duplicate files", choice("allow", "warn", "reject")],
 ];
 
-const assignment = ([name, value]) => `${name} = '${value.replaceAll("'", "''")}'`;
+const assignment = ([name, value]) => `${name.includes("/") ? identifier(name) : name} = '${value.replaceAll("'", "''")}'`;
 
 // Only what was edited, so that another user's change of another option stays.
 const statementsOf = (table, stored, form) => {
