@@ -57,7 +57,8 @@ internal static class DefinitionWriter
         var constraints = definition.Constraints.All.Concat(foreign).Select(own => $"CONSTRAINT {SqlText.Name(own.Name)} {own.ToSql()}");
         var elements = string.Join(",\n  ", definition.Columns.Select(Column).Concat(constraints));
         if (LoadOptions.Of(log).ToSql() is { Length: > 0 } options) layout += $" WITH ({options})";
-        return Script("TABLE", name, $" (\n  {elements}\n){layout}", definition) + timing;
+        var closing = ClosedTable.Is(log) ? $"\n{ClosedTable.Statement(name, isClosed: true)};" : "";
+        return Script("TABLE", name, $" (\n  {elements}\n){layout}{TableProperties.RetentionClause(log)}", definition) + timing + closing;
     }
 
     private static async Task<string> NameAsync(string dataset, DatasetCatalog datasets, CancellationToken ct)

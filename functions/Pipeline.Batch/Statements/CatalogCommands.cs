@@ -64,12 +64,14 @@ internal sealed class CatalogCommands(
         if (part is not null && statement.Drops) await Operators.EnsureAsync(StreamLowering.NeedsOperator, ct);
         if (relation is StoredDefinition stored) return await Views.PlanAsync(command, stored.View, ct);
         if (statement.IsDefinition) return command;
-        if (kind is null && relation is PlainFolder && statement.SetsOnlyOptions()) return await PlanFirstOptionsAsync(command, forJob, ct);
+        var setsLoadOptions = statement.SetsOnlyOptions() && !statement.Edits!.Cast<SetOption>().Any(option => option.IsProperty());
+        if (kind is null && relation is PlainFolder && setsLoadOptions) return await PlanFirstOptionsAsync(command, forJob, ct);
         if (kind is null && statement is { IsConditional: true, Purges: true }) return command;
         if (kind is null && statement is { IsConditional: true, Column: null } or { IfTargetExists: true }) return null;
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
         if (statement.Drops || statement.Renames) await new Ownership(datasets, tables).EnsureMayRemoveAsync(relation, ct);
         if (table is null) return command;
+        if (statement.Drops || statement.Action == CatalogAction.Truncate) ClosedTable.EnsureIsOpen(table);
         if (statement.Renames) await CheckRenameAsync(table, statement.NewName!, ct);
         else if (statement is { Column: not null } or { ClusterBy: not null } or { Edits: not null }) await ChangeAsync(command, table, ct);
         if (statement.Action is CatalogAction.ClusterBy or CatalogAction.Optimize && !TableRules.IsMaintained(table))

@@ -40,6 +40,7 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
             return planned with { Notices = [$"By their names, these datasets now belong to schema '{name}': {names}."] };
         if (!statement.Cascades)
             throw Error(ErrorCodes.DependentObjects, $"The schema '{name}' has {names}. Drop them first, or write CASCADE.");
+        foreach (var member in members) ClosedTable.EnsureIsOpen(member.Table);
         planned = planned with
         {
             Schema = planned.Schema with { Members = members.ConvertAll(DroppedRelation.Of) },

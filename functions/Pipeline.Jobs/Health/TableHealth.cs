@@ -50,6 +50,7 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         await Task.WhenAll(unloaded, alarms, relation);
         var issues = await unloaded;
         if ((await relation).Table is not { } table) return issues;
+        if (ClosedTable.Is(table)) return [.. InLog(table)];
         issues.AddRange(InLog(table).Concat((await alarms).IssuesOf(table)));
         if (!table.IsStaged && SourcesOf(table).Any())
             issues.AddRange(await _cache.GetAsync($"{table.Metadata.Id}/{table.Version}", () => FromSourcesAsync(table, ct)));
@@ -147,7 +148,8 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
     // A lineage lists the sources of its sources too.
     private async Task<List<HealthIssue>> FromSourcesAsync(DeltaSnapshot table, CancellationToken ct)
     {
-        var inherited = await Concurrent.SelectAsync([.. SourcesOf(table)], OfSourceOnceAsync, ct);
+        var sources = await ClosedSources.ExcludeAsync(_ofApp.Relations, table, [.. SourcesOf(table)], ct);
+        var inherited = await Concurrent.SelectAsync(sources, OfSourceOnceAsync, ct);
         return [.. await OrUnreadableAsync(table.Dataset, () => FindLagAsync(table, ct)), .. inherited.SelectMany(issues => issues)];
 
         Task<List<HealthIssue>> OfSourceOnceAsync(string name) =>
@@ -160,6 +162,7 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         var relation = _ofApp.Relations.FindAsync(name, ct);
         await Task.WhenAll(unloaded, relation);
         if ((await relation).Table is not { } table) return await unloaded;
+        if (ClosedTable.Is(table)) return [.. InLog(table)];
         return [.. await unloaded, .. InLog(table), .. (await ReadAlarmsAsync(ct)).IssuesOf(table), .. await FindLagAsync(table, ct)];
     }
 

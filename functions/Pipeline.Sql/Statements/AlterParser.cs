@@ -5,7 +5,7 @@ internal sealed class AlterParser(SqlTokens tokens)
 {
     private const string Actions =
         "It can add, drop, rename and alter columns, add and drop constraints, CLUSTER BY, RENAME TO and SET SCHEMA, "
-        + "SET or RESET (options), and SET or UNSET a SCHEDULE or FRESHNESS.";
+        + "SET or RESET (options), and SET or UNSET TBLPROPERTIES, a SCHEDULE or FRESHNESS.";
 
     private const string ViewActions =
         "It can RENAME TO and SET SCHEMA, and SET or UNSET a SCHEDULE or FRESHNESS. To change the query, write CREATE OR REPLACE.";
@@ -53,7 +53,7 @@ internal sealed class AlterParser(SqlTokens tokens)
         if (tokens.Accept("ADD")) return Add(target);
         if (tokens.Accept("DROP")) return Drop(target);
         if (tokens.Accept("ALTER")) return AlterColumn(target);
-        if (tokens.At("SET (") || tokens.At("RESET (")) return Options(target);
+        if (Array.Exists(["SET (", "RESET (", "SET TBLPROPERTIES", "UNSET TBLPROPERTIES"], tokens.At)) return Options(target);
         if (tokens.Accept("CLUSTER BY"))
         {
             var columns = tokens.Accept("NONE") ? [] : tokens.List(tokens.ColumnName);
@@ -69,8 +69,9 @@ internal sealed class AlterParser(SqlTokens tokens)
 
     private CatalogStatement Options(string target)
     {
-        var resets = tokens.At("RESET");
+        var resets = !tokens.At("SET");
         tokens.Skip();
+        if (tokens.Accept("TBLPROPERTIES") && resets) tokens.Accept("IF EXISTS");
         _columns.Edits.AddRange(tokens.List(() => resets ? SetOption.ParseName(tokens) : SetOption.Parse(tokens)));
         return new CatalogStatement(target, CatalogAction.Redefine);
     }

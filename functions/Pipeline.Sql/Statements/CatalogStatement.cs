@@ -53,8 +53,11 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
     /// <summary>Whether it defines a view.</summary>
     public bool IsDefinition => Action is CatalogAction.CreateView or CatalogAction.ReplaceView;
 
-    /// <summary>Whether it changes nothing but how files are loaded.</summary>
+    /// <summary>Whether it changes nothing but load options and table properties.</summary>
     public bool SetsOnlyOptions() => Action == CatalogAction.Redefine && Edits?.All(edit => edit is SetOption) == true;
+
+    /// <summary>Whether it changes nothing but table properties.</summary>
+    public bool SetsOnlyProperties() => SetsOnlyOptions() && Edits!.Cast<SetOption>().All(option => option.IsProperty());
 
     /// <summary>The kind of relation that its keywords name, other than a table; null for none.</summary>
     public RelationKind? NamedKind() => Stream?.RelationKind() ?? Action switch

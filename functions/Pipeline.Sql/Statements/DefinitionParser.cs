@@ -76,6 +76,9 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var clusterBy = tokens.Accept("CLUSTER BY") ? tokens.List(tokens.ColumnName) : [];
         if (tokens.Peek(1) == "(" && tokens.Accept("WITH")) definition.Edits.AddRange(tokens.List(() => SetOption.Parse(tokens)));
         if (tokens.Accept("COMMENT")) definition.Edits.Add(new SetComment(null, CommentParser.Text(tokens)));
+        if (tokens.Accept("TBLPROPERTIES")) definition.Edits.AddRange(tokens.List(() => SetOption.Parse(tokens)));
+        if (definition.Edits.Exists(edit => edit is SetOption { Name: SetOption.Closed }))
+            throw tokens.Unsupported("Closing a table in CREATE TABLE", "Create the table, and close it with ALTER TABLE.");
         var timing = new TimingParser(tokens).Clauses();
         tokens.Accept("ON COMMIT PRESERVE ROWS");
         RejectTableOptions();
@@ -97,7 +100,9 @@ internal sealed class DefinitionParser(SqlTokens tokens)
             throw tokens.Unsupported($"ON COMMIT {tokens.Peek(2)}", "Drop the table when you are done with it.");
         if (tokens.At("PARTITION"))
             throw tokens.Unsupported($"PARTITION {tokens.Peek(1)}", "Write PARTITIONED BY (columns): each value gets a partition.");
-        if (tokens.Peek() is "INHERITS" or "TABLESPACE" or "WITH" or "TBLPROPERTIES" or "LOCATION")
+        if (tokens.At("TBLPROPERTIES"))
+            throw tokens.Unsupported("TBLPROPERTIES in this position", "Write it once, before any SCHEDULE or FRESHNESS.");
+        if (tokens.Peek() is "INHERITS" or "TABLESPACE" or "WITH" or "LOCATION")
             throw tokens.Unsupported($"CREATE TABLE … {tokens.Peek()}", "Remove that clause.");
     }
 

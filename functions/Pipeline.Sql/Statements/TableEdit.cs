@@ -44,9 +44,15 @@ internal sealed record SetDefault(string Column, string? Value) : TableEdit;
 /// <summary>GENERATED … AS IDENTITY, or a type such as SERIAL.</summary>
 internal sealed record SetIdentity(string Column, bool IsAlways) : TableEdit;
 
-/// <summary>An option of <c>SET (…)</c> or <c>WITH (…)</c>, or of <c>RESET (…)</c> if the value is null.</summary>
+/// <summary>An option of <c>SET (…)</c>, <c>WITH (…)</c> or <c>TBLPROPERTIES (…)</c>. The value is null if the option is removed.</summary>
 internal sealed record SetOption(string Name, string? Value) : TableEdit
 {
+    /// <summary>The option that closes a table.</summary>
+    public const string Closed = "closed";
+
+    /// <summary>What the table properties of load options begin with.</summary>
+    public const string LoadPrefix = "pipeline.load.";
+
     /// <summary>Parses <c>name = 'value'</c>.</summary>
     public static SetOption Parse(SqlTokens tokens)
     {
@@ -56,7 +62,18 @@ internal sealed record SetOption(string Name, string? Value) : TableEdit
         return option with { Value = isString ? tokens.Name("a value") : tokens.Until("a value", ",").Text };
     }
 
-    public static SetOption ParseName(SqlTokens tokens) => new(tokens.Name("an option").ToLowerInvariant(), null);
+    /// <summary>Parses the name of an option, or the name of the table property that stores the option.</summary>
+    public static SetOption ParseName(SqlTokens tokens)
+    {
+        var name = tokens.Name("an option");
+        while (tokens.Accept(".")) name += $".{tokens.Name("an option")}";
+        name = name.ToLowerInvariant();
+        if (name.StartsWith(LoadPrefix, StringComparison.Ordinal)) name = name[LoadPrefix.Length..];
+        return new(name == $"pipeline.{Closed}" ? Closed : name, null);
+    }
+
+    /// <summary>Whether it concerns the table itself, and not how files are loaded.</summary>
+    public bool IsProperty() => Name == Closed || (Name.StartsWith("delta.", StringComparison.Ordinal) && !Name.Contains('/'));
 }
 
 /// <summary>COMMENT ON.</summary>

@@ -99,6 +99,7 @@ public sealed class DatasetWriter(
         }
 
         var table = (await relations.FindAsync(dataset, ct)).Table;
+        ClosedTable.EnsureIsOpen(table);
         if (table is null)
         {
             await _target.CheckAsync(
@@ -132,10 +133,12 @@ public sealed class DatasetWriter(
         ArgumentNullException.ThrowIfNull(content);
         var target = TargetOf(dataset, path);
         if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) || DeltaPath.IsOfLog(target)
-            || options.Text.Types.Count > 0 || (await HiddenAsync(catalog.Relations, dataset, target, ct)).Count > 0)
+            || options.Text is not { Types.Count: 0, Aliases: null }
+            || (await HiddenAsync(catalog.Relations, dataset, target, ct)).Count > 0)
             return await WriteAsync(dataset, path, content, options, ct);
         if (await FindLoggedAsync(dataset, target, options, ct) is { } logged) return logged;
         var table = await listing.Log.FindAsync(dataset, ct);
+        ClosedTable.EnsureIsOpen(table);
         // It has not been checked yet, so it must not overwrite a file of a plain folder.
         var isHeld = options.IsHeld || (table is null && await store.FindAsync(DatasetFolders.Container, target, ct) is not null);
         var place = isHeld ? DatasetUploads.HeldName(target, options.Id) : PlaceOf(target, table, options);

@@ -40,7 +40,8 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         var removed = 0;
         var after = await tables.CommitAsync(dataset, table =>
         {
-            var files = table?.Files.Values.Where(f => NewestOf(table, f, retention.Column) < before).ToList() ?? [];
+            var open = ClosedTable.Is(table) ? null : table;
+            var files = open?.Files.Values.Where(f => NewestOf(open, f, retention.Column) < before).ToList() ?? [];
             removed = files.Count;
             return files.Count == 0 ? null : new TableChange("DELETE") { Removed = files };
         }, ct);

@@ -43,7 +43,8 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
     {
         var isComment = statement.Action == CatalogAction.Comment;
         var keepsAutoCommit = isComment || statement.SetsOnlyOptions();
-        var change = new TableChange(statement.Operation) { Columns = isComment ? null : [], KeepsAutoCommit = keepsAutoCommit };
+        var operation = statement.SetsOnlyProperties() ? DeltaOperations.SetProperties : statement.Operation;
+        var change = new TableChange(operation) { Columns = isComment ? null : [], KeepsAutoCommit = keepsAutoCommit };
         TableRules.EnsureWritable(table, change);
         return change;
     }

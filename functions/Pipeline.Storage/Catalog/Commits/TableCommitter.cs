@@ -220,6 +220,7 @@ public sealed class TableCommitter(
             }
 
             if (!isMeant(state)) return false;
+            ClosedTable.EnsureIsOpen(state.Table);
             if (Staging is { } staging)
             {
                 await staging.DropAsync(dataset, ct);

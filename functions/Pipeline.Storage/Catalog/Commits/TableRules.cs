@@ -34,6 +34,7 @@ internal static class TableRules
     /// <exception cref="StorageException">The change is not allowed; the message names what stands in the way.</exception>
     public static void EnsureWritable(DeltaSnapshot table, TableChange change)
     {
+        ClosedTable.EnsureAllows(table, change);
         var isWrite = !change.AppliesPolicy
             && (change.Columns is not null || change.AddsRows || DeltaOperations.IsRestore(change.Operation));
         if (isWrite && StreamingViews.Forbid(table, change))
@@ -186,9 +187,9 @@ internal static class TableRules
             columns = ColumnMapping.AssignIds(columns, settings);
         }
 
-        LoadOptions.Record(change.Definition?.ChangedOptions, settings);
+        TableProperties.Record(change.Definition?.ChangedOptions, settings);
         change.Definition?.Constraints.Record(before, settings);
-        protocol = change.Definition?.Constraints.Require(protocol) ?? protocol;
+        protocol = change.Definition?.Constraints.Require(protocol, ClosedTable.Is(settings)) ?? protocol;
         var metadata = (before?.Metadata ?? new DeltaMetadata { Id = Guid.NewGuid().ToString(), SchemaString = "", CreatedTime = now }) with
         {
             SchemaString = DeltaSchema.Write(columns),

@@ -33,6 +33,7 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
     public async Task ApplyAsync(IReadOnlyList<TableEdit> edits, DeltaSnapshot? table, CancellationToken ct)
     {
         foreach (var edit in edits) await ApplyAsync(edit, ct);
+        if (table is not null && _options?.GetValueOrDefault(SetOption.Closed) is not null) ClosedTable.EnsureCanClose(table);
         if (definition.Constraints.Exclusive.Any() || _constraints.Exclusive.FirstOrDefault() is not { } exclusive) return;
         if (table is not null && !TableConstraints.MayBeExclusive(table))
         {
@@ -74,6 +75,9 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
     {
         switch (edit)
         {
+            case SetOption property when property.IsProperty():
+                (_options ??= [])[property.Name] = TableProperties.Normalize(property);
+                break;
             case SetOption option:
                 await LoadOptions.CheckAsync(option.Name, option.Value, ct);
                 (_options ??= [])[option.Name] = option.Value;

@@ -126,10 +126,10 @@ internal sealed record TableConstraints(IReadOnlyList<KeyConstraint> Keys, IRead
     public static bool MayBeExclusive(DeltaSnapshot table) => TableRules.IsMaintained(table)
         && (table.Protocol.MinWriterVersion is <= VersionWithChecks or VersionWithFeatures || ColumnMapping.IsDroppable(table));
 
-    /// <summary>The protocol of a table that has them.</summary>
-    public DeltaProtocol Require(DeltaProtocol protocol)
+    /// <summary>The protocol of a table that has them. Other engines cannot enforce that a table is closed either.</summary>
+    public DeltaProtocol Require(DeltaProtocol protocol, bool isClosed = false)
     {
-        var isExclusive = Exclusive.Any();
+        var isExclusive = isClosed || Exclusive.Any();
         if (protocol.WriterFeatures is null && !isExclusive)
             return Checks.Count == 0 ? protocol
                 : protocol with { MinWriterVersion = Math.Max(protocol.MinWriterVersion, VersionWithChecks) };

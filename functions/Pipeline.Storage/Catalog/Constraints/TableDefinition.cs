@@ -44,7 +44,7 @@ internal sealed record ColumnDefinition(string Name, string Type, bool IsNotNull
 /// <param name="Comment">Its comment; null for none.</param>
 internal sealed record TableDefinition(IReadOnlyList<ColumnDefinition> Columns, TableConstraints Constraints, string? Comment = null)
 {
-    /// <summary>The <see cref="LoadOptions"/> that a statement sets, or with null resets; null if it changes none.</summary>
+    /// <summary>The load options and <see cref="TableProperties"/> that a statement sets, or with null removes; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string?>? ChangedOptions { get; init; }
 

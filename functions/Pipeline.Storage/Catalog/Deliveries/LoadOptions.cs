@@ -17,7 +17,7 @@ internal enum LoadPolicy
 /// <remarks>An option for a subfolder has the folder before its name: <c>leeds/date_order</c>. <see cref="For"/> resolves those.</remarks>
 internal sealed partial class LoadOptions
 {
-    private const string Prefix = "pipeline.load.";
+    private const string Prefix = SetOption.LoadPrefix;
     private const int MaxValueLength = 4_000;
 
     private static readonly string[] s_ofText =
@@ -62,7 +62,8 @@ internal sealed partial class LoadOptions
     public static string RevisionOf(DeltaSnapshot? table)
     {
         var declared = DeclaredTypes.AreOf(table) ? table!.Metadata.SchemaString : "";
-        return Of(table).ToSql() + declared is { Length: > 0 } rules ? ContentHash.Of(rules) : "";
+        var closed = ClosedTable.Is(table) ? ClosedTable.Setting : "";
+        return Of(table).ToSql() + declared + closed is { Length: > 0 } rules ? ContentHash.Of(rules) : "";
     }
 
     /// <summary>Whether a file was rejected under other rules than the table's. Rejections before version 1.5 have no revision.</summary>
@@ -76,7 +77,8 @@ internal sealed partial class LoadOptions
         name = WithoutFolder(name);
         if (!s_names.Contains(name))
         {
-            throw new StorageException($"The table option '{name}' is not supported. The options are {string.Join(", ", s_names)}.")
+            throw new StorageException($"The table option '{name}' is not supported. The options are {string.Join(", ", s_names)}, "
+                + $"and the properties {TableProperties.Names}.")
             {
                 Code = ErrorCodes.NotSupported,
             };
@@ -93,16 +95,6 @@ internal sealed partial class LoadOptions
         catch (FormatException e)
         {
             throw Invalid(name, e.Message);
-        }
-    }
-
-    /// <summary>Records changed options in a table's properties.</summary>
-    public static void Record(IReadOnlyDictionary<string, string?>? changes, Dictionary<string, string?> properties)
-    {
-        foreach (var (name, value) in changes?.AsEnumerable() ?? [])
-        {
-            if (value is null) properties.Remove(Prefix + name);
-            else properties[Prefix + name] = value;
         }
     }
 

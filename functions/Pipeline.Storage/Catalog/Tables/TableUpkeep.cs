@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
-using System.Xml;
 
 namespace Pipeline.Storage;
 
@@ -48,7 +46,8 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     public async Task<int> VacuumAsync(DeltaSnapshot table, CancellationToken ct, TimeSpan grace = default)
     {
         if (!TableRules.IsMaintained(table)) return 0;
-        var before = (time.GetUtcNow() - (grace > RetentionOf(table) ? grace : RetentionOf(table))).ToUnixTimeMilliseconds();
+        var retained = retention.ForFilesOf(table);
+        var before = (time.GetUtcNow() - (grace > retained ? grace : retained)).ToUnixTimeMilliseconds();
         var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
         var expired = table.Removed.Values.Where(r => (r.DeletionTimestamp ?? 0) < before && !live.Contains(r.Path)).ToList();
         var pinned = expired.Count > 0 ? await CopyPins.Of(store).PinnedInAsync(table.Dataset, ct) : [];
@@ -148,8 +147,6 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     private bool IsRecent(ObjectInfo file, DeltaRemove tombstone) =>
         file.LastModified.ToUnixTimeMilliseconds() > tombstone.DeletionTimestamp && file.LastModified > time.GetUtcNow().AddHours(-1);
 
-    private TimeSpan RetentionOf(DeltaSnapshot table) => Interval(table.Metadata.Configuration.GetValueOrDefault("delta.deletedFileRetentionDuration")) ?? retention.Time;
-
     // False where the table was deleted meanwhile: a checkpoint would bring it back.
     private async Task<bool> WriteAsync(DeltaSnapshot table, IEnumerable<DeltaRemove> known, CancellationToken ct)
     {
@@ -187,7 +184,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         if (folder.Start > table.Entry) return;
         var files = folder.AllEntries;
         if (files.Count > LongLog) _nextCleanup[table.Dataset] = time.GetUtcNow() + LongLogCleanupInterval;
-        var before = time.GetUtcNow() - (Interval(settings.GetValueOrDefault("delta.logRetentionDuration")) ?? RetentionOf(table));
+        var before = time.GetUtcNow() - retention.ForLogOf(table);
         var checkpoints = files.Where(f => f.File.IsCheckpoint).Select(f => f.File.Version).Distinct().Order().ToList();
         var first = checkpoints.Where(v => files.Any(f => f.File.Version == v && f.Info.LastModified < before)).DefaultIfEmpty(-1).Max();
         var spare = checkpoints.Where(v => v != first).SkipLast(CheckpointsKept).ToHashSet();
@@ -199,33 +196,5 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
             await log.Writer.DeleteAsync(file.Path, ct);
         foreach (var (file, _) in folder.EntriesOf(table.Layout.History?.Id).Where(_ => first >= table.Layout.FirstEntry))
             await log.Writer.DeleteAsync(file.Path, ct);
-    }
-
-    // Delta writes "interval 7 days"; ISO 8601 is taken, too.
-    private static TimeSpan? Interval(string? text)
-    {
-        if (text is null) return null;
-        var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        if (words is [.., var number, var unit] && double.TryParse(number, CultureInfo.InvariantCulture, out var count))
-        {
-            return unit.ToUpperInvariant().TrimEnd('S') switch
-            {
-                "WEEK" => TimeSpan.FromDays(7 * count),
-                "DAY" => TimeSpan.FromDays(count),
-                "HOUR" => TimeSpan.FromHours(count),
-                "MINUTE" => TimeSpan.FromMinutes(count),
-                "SECOND" => TimeSpan.FromSeconds(count),
-                _ => null,
-            };
-        }
-
-        try
-        {
-            return XmlConvert.ToTimeSpan(text);
-        }
-        catch (FormatException)
-        {
-            return null;
-        }
     }
 }

@@ -9,6 +9,12 @@ internal static class DeltaOperations
     /// <summary>Puts another table in the place of one that a transaction has dropped or renamed.</summary>
     public const string Replace = "CREATE OR REPLACE TABLE AS SELECT";
 
+    /// <summary>Changes only the retention of a table, or whether the table is closed.</summary>
+    public const string SetProperties = "SET TBLPROPERTIES";
+
+    /// <summary>Whether it leaves a table's rows, columns and constraints as they are.</summary>
+    public static bool KeepsContent(string operation) => operation is SetProperties or "COMMENT" or "OPTIMIZE" or "VACUUM" or "REPAIR";
+
     /// <summary>Whether its files may have other columns than the table: those of an upload, a job's result or a stream.</summary>
     public static bool IsPlainWrite(string operation) => operation is "WRITE" or "STREAMING UPDATE" or "REPLAY";
 

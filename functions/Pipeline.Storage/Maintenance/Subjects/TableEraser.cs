@@ -184,7 +184,12 @@ public sealed class TableEraser
             var current = now?.Files.Values.ToDictionary(f => (DeltaPath.ToObject(table.Dataset, f.Path), f.DeletionVector?.Id));
             var sources = holders.Select(h => current?.GetValueOrDefault((h.Object.Path, h.Deletes?.Id))).ToList();
             isDone = sources.TrueForAll(s => s is not null);
-            return isDone ? new TableChange("DELETE") { Removed = [.. sources.Select(s => s!)], Added = [.. added.OfType<DeltaAdd>()] } : null;
+            return !isDone ? null : new TableChange("DELETE")
+            {
+                Removed = [.. sources.Select(s => s!)],
+                Added = [.. added.OfType<DeltaAdd>()],
+                AppliesPolicy = true,
+            };
         }, ct);
         foreach (var file in isDone ? [] : added.OfType<DeltaAdd>())
             await _store.DeleteAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct);

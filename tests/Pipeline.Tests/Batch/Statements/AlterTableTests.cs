@@ -172,7 +172,7 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
     [InlineData("alter table t alter email type int", "and cast it there")]
     [InlineData("alter table t add n serial", "ADD COLUMN with an identity is not supported")]
     [InlineData("alter table t add n nonsense", "nonsense")]
-    [InlineData("alter table t set tblproperties (a = 1)", "SET TBLPROPERTIES is not supported")]
+    [InlineData("alter table t set tblproperties (a = 1)", "The table option 'a' is not supported")]
     [InlineData("alter table t rename to p", "'p' already exists")]
     [InlineData("alter table t rename to \"a/b\"", "a/b")]
     [InlineData("alter table p rename day to d", "the table is partitioned by it")]
