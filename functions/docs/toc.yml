@@ -44,6 +44,8 @@
     items:
     - name: Produce a report every month
       href: guides/monthly-report.md
+    - name: Close a month
+      href: guides/close-a-month.md
     - name: Run jobs on a schedule
       href: guides/schedules.md
     - name: Run several jobs as a workflow

@@ -28,6 +28,7 @@ internal static class InformationSchema
         ["check_constraints"] = PerTable($"{OfConstraint} check_clause", table =>
             table.Checks.Select(check => (object?[])[.. Name(table, check.Name), check.Condition])),
         ["files"] = new(LoadHistory.FileColumns, (catalog, ct) => catalog.Loads.FilesAsync(ct)),
+        ["closed_files"] = new(ClosedFileRows.Columns, (catalog, ct) => catalog.Loads.ClosedFilesAsync(ct)),
         ["check_results"] = new(LoadHistory.CheckColumns, (catalog, ct) => catalog.Loads.CheckResultsAsync(ct)),
     };
 
@@ -50,9 +51,9 @@ internal static class InformationSchema
     private static string TypeOf(string column) => column switch
     {
         "ordinal_position" or "character_maximum_length" or "numeric_precision" or "numeric_scale" => "INTEGER",
-        "row_count" or "violations" or "lost_values" or "added_in_version" or "removed_in_version" => "BIGINT",
-        "is_current" => "BOOLEAN",
-        "delivered_at" => "TIMESTAMPTZ",
+        "row_count" or "violations" or "lost_values" or "added_in_version" or "removed_in_version" or "source_version" => "BIGINT",
+        "is_current" or "is_included" => "BOOLEAN",
+        "delivered_at" or "closed_at" => "TIMESTAMPTZ",
         _ => "VARCHAR",
     };
 

@@ -25,6 +25,10 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
             .Concat(FileRecords.History(table).Select(RowOf));
     }, ct);
 
+    /// <summary>One row for each version of a file that a closed table was computed from, or that has followed.</summary>
+    public Task<IEnumerable<object?[]>> ClosedFilesAsync(CancellationToken ct) =>
+        SelectAsync((_, table) => new ClosedFileRows(datasets).OfAsync(table, ct), ct);
+
     /// <summary>One row for each check of a table's last checked write.</summary>
     public Task<IEnumerable<object?[]>> CheckResultsAsync(CancellationToken ct) => SelectAsync((_, table) => Task.FromResult(
         CheckResult.Of(table?.Metadata).Select(one => (object?[])[one.Check, $"{one.Action}".ToLowerInvariant(), one.Violations])), ct);

@@ -198,7 +198,7 @@ internal sealed class CatalogCommands(
                 || await datasets.Log.CommitsSinceAsync(table, command.Version, ct) is not { } commits)
                 throw new WriteConflictException(name);
             if (commits.Exists(commit => commit.Id == id)) return null;
-            var change = await ChangeAsync(command, table, ct);
+            var change = await TableClosing.CompleteAsync(datasets, table, await ChangeAsync(command, table, ct), ct);
             removed = change?.Removed ?? [];
             ReadWarnings.Add(change?.Notices);
             return change is null ? null : change with { Id = id };

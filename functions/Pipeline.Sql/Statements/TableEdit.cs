@@ -44,7 +44,7 @@ internal sealed record SetDefault(string Column, string? Value) : TableEdit;
 /// <summary>GENERATED … AS IDENTITY, or a type such as SERIAL.</summary>
 internal sealed record SetIdentity(string Column, bool IsAlways) : TableEdit;
 
-/// <summary>An option of <c>SET (…)</c>, <c>WITH (…)</c> or <c>TBLPROPERTIES (…)</c>. The value is null if the option is removed.</summary>
+/// <summary>An option of <c>SET (…)</c>, <c>WITH (…)</c> or <c>TBLPROPERTIES (…)</c>. A null value removes the option.</summary>
 internal sealed record SetOption(string Name, string? Value) : TableEdit
 {
     /// <summary>The option that closes a table.</summary>

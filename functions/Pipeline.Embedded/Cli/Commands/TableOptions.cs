@@ -44,7 +44,8 @@ internal sealed class TableOptions
     /// <param name="briefly">Whether its help leaves them out.</param>
     public void AddTo(Command verb, bool briefly = false)
     {
-        Option[] options = [_decimal, _dateOrder, _encoding, _separator, _header, _types, _sheet, _variable, _keep, .. _conventions, _lines];
+        Option[] options =
+            [_decimal, _dateOrder, _encoding, _separator, _header, _types, _sheet, _variable, _keep, .. _conventions, _lines];
         foreach (var option in options)
         {
             option.Hidden = briefly && option != _lines;

@@ -33,7 +33,6 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
     public async Task ApplyAsync(IReadOnlyList<TableEdit> edits, DeltaSnapshot? table, CancellationToken ct)
     {
         foreach (var edit in edits) await ApplyAsync(edit, ct);
-        if (table is not null && _options?.GetValueOrDefault(SetOption.Closed) is not null) ClosedTable.EnsureCanClose(table);
         if (definition.Constraints.Exclusive.Any() || _constraints.Exclusive.FirstOrDefault() is not { } exclusive) return;
         if (table is not null && !TableConstraints.MayBeExclusive(table))
         {

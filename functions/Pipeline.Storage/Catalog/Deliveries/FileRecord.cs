@@ -57,7 +57,8 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
             + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.OtherVersion => $"It and '{Subject}' seem to be two versions of one file, and both are counted. Remove the outdated "
             + $"one with 'pipeline datasets delete {dataset} --file'. If both count, move the archived one back under a new name.",
-        FileDefectKind.TruncatedRow => $"{DescribeAsRead()} Deliver the whole file.",
+        FileDefectKind.TruncatedRow => $"{DescribeAsRead()} Deliver the whole file. "
+            + "If that line is a trailer, set the load option 'trailer', delete the file with its rows, and deliver it again.",
         FileDefectKind.Subtotals => $"{DescribeAsRead()} Deliver it without them.",
         FileDefectKind.Skipped => "COPY INTO has skipped it, and its job says why. Correct or remove it, and load again.",
         FileDefectKind.Changed => "It has changed since. To load the new content, delete its earlier rows and run COPY INTO with "

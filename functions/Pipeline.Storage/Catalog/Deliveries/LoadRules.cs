@@ -107,7 +107,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
                 + (loss.Kind == ReadDefectKind.ShortRows ? trailer : ""));
     }
 
-    private string Statement(FileRecord file, string option, string value) => LoadOptions.Statement(dataset, file.ShownName(), option, value);
+    private string Statement(FileRecord file, string option, string value) =>
+        LoadOptions.Statement(dataset, file.ShownName(), option, value);
 
     private Delivery FindingsOf(string name, DatasetFile file)
     {

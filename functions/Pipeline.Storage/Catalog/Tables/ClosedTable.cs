@@ -36,26 +36,4 @@ internal static class ClosedTable
     {
         if (!DeltaOperations.KeepsContent(change.Operation) && !change.AppliesPolicy) EnsureIsOpen(table);
     }
-
-    /// <summary>Checks that nothing else would write or remove a table once it is closed.</summary>
-    /// <exception cref="StorageException">The table cannot be closed.</exception>
-    public static void EnsureCanClose(DeltaSnapshot table)
-    {
-        var obstacle = table switch
-        {
-            _ when SchemaNames.IsTemporary(table.Dataset) => "it is temporary",
-            _ when !TableConstraints.MayBeExclusive(table) => "another program writes it",
-            _ when table.Files.Values.Any(IsDeliveredBlob) => "it reads Parquet files as they were delivered, which a copy can overwrite",
-            _ => null,
-        };
-        if (obstacle is null) return;
-        throw new StorageException(
-            $"Cannot close dataset '{table.Dataset}', because {obstacle}. Copy its rows with CREATE TABLE … AS, and close the copy.")
-        {
-            Code = ErrorCodes.NotSupported,
-        };
-    }
-
-    private static bool IsDeliveredBlob(DeltaAdd file) =>
-        UploadOrigin.NameOf(file) is { } name && name == Uri.UnescapeDataString(file.Path) && RowOrigins.AsUploaded(name) == name;
 }

@@ -2,7 +2,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>The properties that <c>SET TBLPROPERTIES</c> takes beside load options: the retention, and whether the table is closed.</summary>
+/// <summary>What <c>SET TBLPROPERTIES</c> takes beside load options: the retention, and whether the table is closed.</summary>
 internal static class TableProperties
 {
     private static readonly string[] s_ofRetention = [TableRetention.OfFiles, TableRetention.OfLog];

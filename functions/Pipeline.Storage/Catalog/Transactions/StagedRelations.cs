@@ -14,7 +14,7 @@ internal sealed class StagedRelations(DatasetCatalog catalog, StagingCommitter c
 
     /// <summary>Whether an application transaction in a log is a stream's position, of Pipeline or of another engine.</summary>
     public static bool IsOfStream(string app) => app != PseudonymRewriter.AppId && !NameState.IsLock(app) && !FileRecords.IsRecord(app)
-        && !app.StartsWith(TableRules.CreatedByJob, StringComparison.Ordinal) && !ReadRecord.IsRecord(app)
+        && !app.StartsWith(TableRules.CreatedByJob, StringComparison.Ordinal) && !ReadRecord.IsRecord(app) && !ClosedList.IsRecord(app)
         && !app.StartsWith(TableCopy.AppId, StringComparison.Ordinal) && !app.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal);
 
     /// <inheritdoc cref="StagingCommitter.RunningAsync"/>

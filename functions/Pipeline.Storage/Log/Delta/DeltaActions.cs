@@ -142,6 +142,9 @@ internal sealed record DeltaTransaction
     /// <summary>How the id starts that records the versions which a job has read.</summary>
     public const string ReadPrefix = "pipeline.read:";
 
+    /// <summary>Begins the id of an action that holds some deliveries of a closed table.</summary>
+    public const string ClosedListPrefix = "pipeline.closedFiles:";
+
     public required string AppId { get; init; }
 
     public long Version { get; init; }
@@ -150,7 +153,7 @@ internal sealed record DeltaTransaction
 
     /// <summary>Whether this action takes one of Pipeline's records out of the table.</summary>
     public bool EndsRecord() => Version < 0
-        && (AppId.StartsWith(DeliveryPrefix, StringComparison.Ordinal) || AppId.StartsWith(ReadPrefix, StringComparison.Ordinal));
+        && Array.Exists([DeliveryPrefix, ReadPrefix, ClosedListPrefix], prefix => AppId.StartsWith(prefix, StringComparison.Ordinal));
 }
 
 /// <summary>A data file joins the table.</summary>

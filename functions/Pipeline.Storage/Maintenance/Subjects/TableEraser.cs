@@ -199,6 +199,25 @@ public sealed class TableEraser
     private async Task<IReadOnlyList<SubjectRest>> EraseHistoryAsync(string dataset, DataSubject subject, CancellationToken ct)
     {
         if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
+        var rest = await EraseVersionsAsync(table, subject, ct);
+        if (ClosedList.TimeOf(table) is not null) await EraseFromClosedListsAsync(dataset, subject, ct);
+        return rest;
+    }
+
+    // A total has no column for the subject, but its deliveries may be named after people.
+    private async Task EraseFromClosedListsAsync(string dataset, DataSubject subject, CancellationToken ct)
+    {
+        var table = await _tables.CommitAsync(dataset, now =>
+            now is not null && ClosedList.Erase(now, subject.Keys.Select(key => key.Value)) is { Count: > 0 } masked
+                ? new TableChange("OPTIMIZE") { DataChange = false, Transactions = masked } : null, ct);
+        // An earlier attempt may have been interrupted after its commit.
+        if (table is not null && ClosedList.HasErasedNames(table))
+            await _listing.Upkeep.EraseHistoryAsync(table, new HashSet<string>(), ct);
+    }
+
+    private async Task<IReadOnlyList<SubjectRest>> EraseVersionsAsync(DeltaSnapshot table, DataSubject subject, CancellationToken ct)
+    {
+        var dataset = table.Dataset;
         if (await SearchHistoryAsync(table, subject, ct) is not { } found) return [];
         var values = subject.Keys.Select(key => key.Value).ToList();
         var records = await FileRecords.EraseAsync(_store, table, values, ct);

@@ -16,7 +16,8 @@ public sealed class ClosedTableTests(SharedCluster shared) : IClassFixture<Share
         const string Reopen = """ALTER TABLE "books.march" SET TBLPROPERTIES ('pipeline.closed' = 'false')""";
         const string Table = "books.march";
         await File.WriteAllTextAsync(Path.Combine(shared.Cluster.Lake, "late.csv"), "n\n5\n");
-        await _session.RunAsync("create schema books", $"create table {Table} as select 1 n", $"insert into {Table} values (2)", Close(Table));
+        await _session.RunAsync(
+            "create schema books", $"create table {Table} as select 1 n", $"insert into {Table} values (2)", Close(Table));
         string[] statements =
         [
             "insert into @ values (3)", "update @ set n = 9", "delete from @ where n = 1", "truncate @", "copy into @ from 'lake:late.csv'",
@@ -26,11 +27,13 @@ public sealed class ClosedTableTests(SharedCluster shared) : IClassFixture<Share
             "drop schema books cascade",
         ];
 
-        foreach (var statement in statements) AssertClosed(await _session.TryAsync(statement.Replace("@", Table, StringComparison.Ordinal)));
+        foreach (var statement in statements)
+            AssertClosed(await _session.TryAsync(statement.Replace("@", Table, StringComparison.Ordinal)));
         AssertClosed(await _session.SendAsync(HttpMethod.Put, $"datasets/{Table}/files/a.csv", "n\n6\n"));
         AssertClosed(await _session.SendAsync(HttpMethod.Post, $"datasets/{Table}/restore?version=0"));
         AssertClosed(await _session.SendAsync(HttpMethod.Delete, $"datasets/{Table}"));
-        Assert.Contains(Reopen, (await _session.RunJobAsync("select 8 n", output: new { dataset = Table, mode = "append" })).Error!.Message);
+        var job = await _session.RunJobAsync("select 8 n", output: new { dataset = Table, mode = "append" });
+        Assert.Contains(Reopen, job.Error!.Message);
 
         await _session.RunAsync($"comment on table {Table} is 'sent'", $"optimize {Table}");
         Assert.Contains(TableConstraints.Feature, (await LogOfAsync(Table)).Protocol.WriterFeatures!);
