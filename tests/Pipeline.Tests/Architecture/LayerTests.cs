@@ -12,7 +12,7 @@ public partial class LayerTests
 
     [Fact]
     public void Storage_EachFile_IsInALayer() =>
-        Assert.Empty(FilesIn(Storage).Where(file => !s_layers.Contains(file.Split('/')[0])));
+        Assert.All(FilesIn(Storage), file => Assert.Contains(file.Split('/')[0], s_layers));
 
     [Fact]
     public void Storage_Layer_UsesNoHigherOne()

@@ -35,10 +35,10 @@ internal static partial class SourceRules
     public static IEnumerable<string> OperationNames(string path, string text)
     {
         if (!path.StartsWith("functions/", StringComparison.Ordinal) || Path.GetFileName(path) == "DeltaOperations.cs") return [];
+        // Statements have operations too, and so have the types of other modules.
         var isOfStorage = path.StartsWith("functions/Pipeline.Storage/", StringComparison.Ordinal);
         return from line in text.Split('\n').Select((line, index) => (Text: line, Number: index + 1))
                from Match match in OperationComparison().Matches(line.Text)
-               // Statements have operations too, and so have the types of other modules.
                where isOfStorage ? !match.Value.Contains("tatement", StringComparison.Ordinal) : match.Groups["commit"].Success
                select $"{path}:{line.Number} compares the name of an operation; ask DeltaOperations or TableCommit.";
     }

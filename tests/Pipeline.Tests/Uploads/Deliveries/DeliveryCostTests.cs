@@ -73,8 +73,9 @@ public sealed class DeliveryCostTests(ITestOutputHelper output)
             records.Add(new FileRecord(Delivery.NameOf(blob.Path), Rows: 1, blob.LastModified) { Hash = ContentHash.Of(name) });
         }
 
-        await cluster.AnyHost().Get<TableCommitter>().CommitAsync(
-            "sales", table => new TableChange("WRITE")
-                { Transactions = FileRecords.ReplaceAll(table, FileRecords.After(table, [], records)) }, default);
+        await cluster.AnyHost().Get<TableCommitter>().CommitAsync("sales", Record, default);
+
+        TableChange Record(DeltaSnapshot? table) =>
+            new("WRITE") { Transactions = FileRecords.ReplaceAll(table, FileRecords.After(table, [], records)) };
     }
 }
