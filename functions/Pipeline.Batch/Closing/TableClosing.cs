@@ -21,10 +21,11 @@ internal sealed class TableClosing(DatasetCatalog datasets, DeltaSnapshot closed
         if (ClosedTable.Is(table) || change?.Definition?.ChangedOptions?.GetValueOrDefault(SetOption.Closed) is null) return change;
         EnsureCanClose(table);
         var lists = await new TableClosing(datasets.OfApp().ForStatement(), table).ListAsync(ct);
+        var issues = await new TableHealth(datasets.OfApp(), usesCache: false).FindAsync(table.Dataset, ct);
         return change with
         {
             Transactions = [.. change.Transactions, .. ClosedList.Replace(table, lists, datasets.Time.GetUtcNow())],
-            Notices = [.. change.Notices, .. Warn(table.Dataset, lists)],
+            Notices = [.. change.Notices, .. Warn(table.Dataset, lists, issues)],
         };
     }
 
@@ -50,9 +51,12 @@ internal sealed class TableClosing(DatasetCatalog datasets, DeltaSnapshot closed
         UploadOrigin.NameOf(file) is { } name && name == Uri.UnescapeDataString(file.Path) && RowOrigins.AsUploaded(name) == name;
 
     // Others may see the job, so a warning names no source and no file.
-    private static IEnumerable<string> Warn(string dataset, List<ClosedList> lists)
+    private static IEnumerable<string> Warn(string dataset, List<ClosedList> lists, List<HealthIssue> issues)
     {
         const string Where = "information_schema.closed_files has the details.";
+        if (issues.Exists(issue => issue.Cause == HealthCause.Behind))
+            yield return $"'{dataset}' is closed although it or one of its sources is stale, and its health no longer shows that. {Where}";
+
         var doubtful = lists.SelectMany(list => list.Files ?? [], (list, file) => (list.Read.Dataset, file.Name, file.State))
             .Where(file => file.State != ClosedFileState.Loaded).Distinct().Count();
         if (doubtful > 0)

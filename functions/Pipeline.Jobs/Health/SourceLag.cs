@@ -91,6 +91,6 @@ internal sealed class SourceLag(DatasetCatalog datasets, DeltaSnapshot table, bo
             .Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal).ToList();
         var listed = string.Join(", ", names.Take(MaxShownPartitions)) + (names.Count > MaxShownPartitions ? ", …" : "");
         return $"a source of '{table.Dataset}' has changed for {ReadReport.Plural(partitions.Count, "partition")}"
-            + $"{(names.Count > 0 ? $" ({listed})" : "")}. Run the job again for each.";
+            + $"{(names.Count > 0 ? $" ({listed})" : "")}. Run the job again for each, and delete the rows of those for which it finds none.";
     }
 }

@@ -21,6 +21,13 @@ internal static partial class ArchiveNames
         return HasDate(original) && (extendsName || added.Exists(IsArchive));
     }
 
+    /// <summary>
+    /// Whether a file with the content of another is its copy. A path with a date of its own names a delivery of its own.
+    /// </summary>
+    public static bool MayBeCopyOf(string path, string original) => !HasDate(path) || StemOf(path) == StemOf(original);
+
+    public static bool HasDate(string path) => Date().IsMatch(path);
+
     private static bool KeepsName(string path, string original)
     {
         var (added, removed) = CompareFolders(path, original);
@@ -39,8 +46,6 @@ internal static partial class ArchiveNames
         var name = Path.GetFileName(RowOrigins.AsUploaded(path));
         return Path.GetFileNameWithoutExtension(Packed.Is(name, out var inner) && inner.Length > 0 ? inner : name);
     }
-
-    private static bool HasDate(string path) => Date().IsMatch(path);
 
     private static bool IsArchive(string folder) => ArchiveFolder().IsMatch(folder);
 

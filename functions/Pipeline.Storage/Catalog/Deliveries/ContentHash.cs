@@ -45,7 +45,9 @@ internal static class ContentHash
             if (Packed.Is(path, out _)) await whole.AppendAsync(content, ct);
         }
 
-        return members is [var only] ? new(only.Hash) { TextHash = only.TextHash } : new(whole.Finish()) { Members = members };
+        if (members is not [var only]) return new(whole.Finish()) { Members = members };
+        var isZip = path.EndsWith(".zip", StringComparison.OrdinalIgnoreCase);
+        return new(only.Hash) { TextHash = only.TextHash, Members = isZip ? members : null };
     }
 
     /// <summary>Whether the hash of a file covers all its bytes, and not only a Parquet footer or some blocks.</summary>

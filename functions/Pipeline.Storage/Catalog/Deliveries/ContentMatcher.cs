@@ -9,9 +9,10 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     private readonly IReadOnlyDictionary<string, FileRecord> _records = FileRecords.Of(table);
     private readonly bool _allowsDuplicates = LoadOptions.Of(table).Duplicates == LoadPolicy.Allow;
 
-    /// <summary>Whether a file has the hash that was loaded under its name.</summary>
+    /// <summary>Whether a file has the content that was loaded under its name.</summary>
     public static bool HasSameHash(DeltaSnapshot table, Delivery file) =>
-        file.Hash is not null && FileRecords.Of(table).GetValueOrDefault(file.Name)?.Hash == file.Hash;
+        file.Hash is not null && FileRecords.Of(table).GetValueOrDefault(file.Name) is { } old
+        && KeysOf(file.Name, old.Hash, old.TextHash).Intersect(KeysOf(file)).Any();
 
     /// <summary>The archived files under whose former names some deliveries have other content, and so correct them.</summary>
     public static List<FileRecord> FindCorrected(DeltaSnapshot table, IEnumerable<Delivery> files)
@@ -174,8 +175,9 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         private readonly ILookup<string, FileRecord> _byFormerName = ByFormerName(files);
         private readonly ILookup<string, FileRecord> _byName = files.ToLookup(file => file.Name);
         private readonly ILookup<string, FileRecord> _superseded = ByContent(superseded);
+        private readonly HashSet<string> _corrected = [.. superseded.Select(file => file.Name)];
 
-        public FileRecord? OtherOf(FileRecord file) => file.Bytes > 0 ? null : ArchivedBefore(file) ?? CorrectionOf(file);
+        public FileRecord? OtherOf(FileRecord file) => file.Bytes > 0 ? null : ArchivedBefore(file) ?? CorrectionOf(file) ?? Unpacked(file);
 
         // A file has come under the former name of an archived one.
         private FileRecord? ArchivedBefore(FileRecord file) => (
@@ -184,13 +186,32 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
             where other.Name != file.Name && other.At <= file.At && ArchiveNames.MayBeArchiveOf(other.Name, name)
             select other).FirstOrDefault();
 
-        // A file is the archived copy of a version that was corrected.
+        // A file, or one of its members, is a copy of a version that was corrected.
         private FileRecord? CorrectionOf(FileRecord file) => (
-            from old in KeysOf(file).SelectMany(key => _superseded[key])
+            from part in PartsOf(file)
+            from old in part.Keys.SelectMany(key => _superseded[key])
             where !old.AllNames().Intersect(file.AllNames()).Any()
             from name in old.AllNames()
-            where ArchiveNames.MayBeArchiveOf(file.Name, name)
+            where ArchiveNames.MayBeArchiveOf(part.Name, name)
+                || (!_corrected.Contains(file.Name) && ArchiveNames.MayBeCopyOf(part.Name, name))
             from correction in _byName[name].Concat(_byFormerName[name])
             select correction).FirstOrDefault();
+
+        // A compressed file, or a member with a date in its name, also lies unpacked in its folder, with other content.
+        private FileRecord? Unpacked(FileRecord file)
+        {
+            if (!Packed.Is(file.ShownName(), out var inner)) return null;
+            var members = PartsOf(file).Skip(1).Where(member => ArchiveNames.HasDate(Path.GetFileName(member.Name)));
+            return (from part in members.Prepend((Name: DatasetFolders.DataName(inner), Keys: KeysOf(file)))
+                    where !file.AllNames().Contains(part.Name)
+                    from other in _byName[part.Name]
+                    where other.Hash is not null && other.ZippedIn is null && !KeysOf(other).Intersect(part.Keys).Any()
+                    select other).FirstOrDefault();
+        }
+
+        // The file itself, and then its members as if they lay beside the file.
+        private static IEnumerable<(string Name, List<string> Keys)> PartsOf(FileRecord file) => (file.Members ?? [])
+            .Select(member => (DatasetFolders.DataName(CommitManifests.FolderOf(file.Name) + member.Name), KeysOf(file.Name, member)))
+            .Prepend((file.Name, KeysOf(file)));
     }
 }

@@ -51,12 +51,14 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
     {
         FileDefectKind.MissingColumns => $"It lacks the values of {Subject}. "
             + $"Deliver a corrected file, or run {LoadOptions.Statement(dataset, "missing_columns", "allow")}.",
+        FileDefectKind.Duplicate when file is { Members.Count: > 1, Bytes: 0 } => $"It contains the same content as '{Subject}'. "
+            + $"Its other files may be new, so deliver it again under its name without that one, or remove '{Subject}' with its rows.",
         FileDefectKind.Duplicate when file.Bytes > 0 => $"It has the same content as '{Subject}'. Remove it, undo its load with "
             + $"'pipeline datasets restore' and load again, or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.Duplicate => $"It has the same content as '{Subject}'. Remove it with 'pipeline datasets delete {dataset} --file', "
             + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.OtherVersion => $"It and '{Subject}' seem to be two versions of one file, and both are counted. Remove the outdated "
-            + $"one with 'pipeline datasets delete {dataset} --file'. If both count, move the archived one back under a new name.",
+            + $"one with 'pipeline datasets delete {dataset} --file'. If both count, move the earlier one to a new name with its own date.",
         FileDefectKind.TruncatedRow => $"{DescribeAsRead()} Deliver the whole file. "
             + "If that line is a trailer, set the load option 'trailer', delete the file with its rows, and deliver it again.",
         FileDefectKind.Subtotals => $"{DescribeAsRead()} Deliver it without them.",
@@ -88,7 +90,7 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     /// <summary>Its <see cref="Storage.TextHash"/>; null if that equals <see cref="Hash"/>, or is unknown.</summary>
     public string? TextHash { get; init; }
 
-    /// <summary>The files of a zip that has several; otherwise null.</summary>
+    /// <summary>The files of a zip; otherwise null.</summary>
     public IReadOnlyList<ZipMember>? Members { get; init; }
 
     /// <summary>The names that the file had before it was moved, the first one first; null if it has not moved.</summary>

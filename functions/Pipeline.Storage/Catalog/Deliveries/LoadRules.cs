@@ -154,6 +154,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         foreach (var file in added)
         {
             if (file.Find(FileDefectKind.Duplicate) is not { } same) continue;
+            if (file is { Members.Count: > 1, Bytes: 0 }) throw Rejected(file, $"is rejected. {same.Explain(dataset, file)}");
             throw Rejected(file, $"has the same content as '{same.Subject}'. Delete it, "
                 + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.");
         }

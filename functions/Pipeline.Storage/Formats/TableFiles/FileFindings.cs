@@ -28,19 +28,19 @@ internal sealed record FileFindings(string? Hash)
         Warnings = report.Notes,
         Defects = report.Defects,
         Changes = report.ChangedCells,
-        Members = Members?.Zip(report.MemberRows, (member, rows) => member with { Rows = rows }).ToList(),
+        Members = Members is [_] ? Members : Members?.Zip(report.MemberRows, (member, rows) => member with { Rows = rows }).ToList(),
     };
 
     /// <summary>The findings for a pseudonymised table, which stores no plain hash and no name of a zip's member.</summary>
     public FileFindings WithKeyedHash(string keyedHash) => this with { Hash = keyedHash, TextHash = null, Members = null };
 }
 
-/// <summary>One of the files of a zip that has several.</summary>
+/// <summary>One of the files of a zip.</summary>
 /// <param name="Name">Its path in the zip.</param>
 /// <param name="Hash">The <see cref="ContentHash"/> of its bytes.</param>
 /// <param name="TextHash">See <see cref="FileRecord.TextHash"/>.</param>
 internal sealed record ZipMember(string Name, string Hash, string? TextHash = null)
 {
-    /// <summary>The rows that it had; 0 if it was only hashed.</summary>
+    /// <summary>The rows that it had; 0 if it was only hashed, or is the zip's only file.</summary>
     public long Rows { get; init; }
 }

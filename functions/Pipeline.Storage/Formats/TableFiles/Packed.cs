@@ -47,7 +47,7 @@ internal static class Packed
     /// <exception cref="FormatException">It has none, or too many.</exception>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
     public static async IAsyncEnumerable<(string File, string Name)> OpenAllAsync(
-        string file, string path, TaskFolder folder, [EnumeratorCancellation] CancellationToken ct)
+        string file, string path, TaskFolder folder, [EnumeratorCancellation] CancellationToken ct, ReadReport? report = null)
     {
         await using var content = PortableFile.OpenRead(file);
         var magic = new byte[4];
@@ -63,7 +63,9 @@ internal static class Packed
         else if (isNamed && magic.StartsWith(ZipMagic))
         {
             using var archive = new ZipArchive(content, ZipArchiveMode.Read);
-            foreach (var entry in TablesIn(archive)) yield return await WriteAsync(await entry.OpenAsync(ct), entry.FullName, entry.Crc32);
+            var tables = TablesIn(archive);
+            if (report is not null) ReportOthers([.. FilesIn(archive).Except(tables)], tables[0], report);
+            foreach (var entry in tables) yield return await WriteAsync(await entry.OpenAsync(ct), entry.FullName, entry.Crc32);
         }
         else
         {
@@ -92,11 +94,33 @@ internal static class Packed
         }
     }
 
+    // What macOS adds to archives is nobody's data.
+    private static List<ZipArchiveEntry> FilesIn(ZipArchive archive) =>
+        [.. archive.Entries.Where(
+            e => e.Length > 0 && !e.FullName.StartsWith("__MACOSX", StringComparison.Ordinal) && !e.Name.StartsWith('.'))];
+
+    private static void ReportOthers(List<ZipArchiveEntry> others, ZipArchiveEntry table, ReadReport report)
+    {
+        if (others.Count == 0) return;
+        if (others.Find(other => TxtFiles.Is(other.Name) && FirstLineOf(other) == FirstLineOf(table)) is { } rows)
+        {
+            throw new FormatException($"{rows.FullName} has the header of {table.FullName}, but a .txt file in a zip is not loaded. "
+                + "Rename it to .csv, or take it out of the zip.");
+        }
+
+        report.Add($"Skipped {ReadReport.Plural(others.Count, "file")} of the zip that cannot be loaded as a table.");
+
+        static string FirstLineOf(ZipArchiveEntry entry)
+        {
+            using var reader = new StreamReader(entry.Open());
+            var start = new char[1 << 12];
+            return new string(start, 0, reader.ReadBlock(start)).Split('\r', '\n')[0];
+        }
+    }
+
     private static List<ZipArchiveEntry> TablesIn(ZipArchive archive)
     {
-        // What macOS adds to archives is nobody's data.
-        var entries = archive.Entries
-            .Where(e => e.Length > 0 && !e.FullName.StartsWith("__MACOSX", StringComparison.Ordinal) && !e.Name.StartsWith('.')).ToList();
+        var entries = FilesIn(archive);
         var tables = entries.FindAll(e => TableFile.Is(e.Name) || e.Name == DatasetFolders.DataName(e.Name));
         if (tables.Count > MaxTables)
             throw new FormatException($"It contains more than {MaxTables} tables. Extract it, and send the folder.");

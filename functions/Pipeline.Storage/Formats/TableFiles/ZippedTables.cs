@@ -10,7 +10,7 @@ internal static class ZippedTables
         string file, string path, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
         var tables = new List<Converted>();
-        await foreach (var (unpacked, name) in Packed.OpenAllAsync(file, path, folder, ct))
+        await foreach (var (unpacked, name) in Packed.OpenAllAsync(file, path, folder, ct, context.Report))
         {
             using var scratch = TaskFolder.Create();
             var own = context with { Report = new ReadReport() };

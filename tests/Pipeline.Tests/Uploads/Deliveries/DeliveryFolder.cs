@@ -22,14 +22,16 @@ internal sealed class DeliveryFolder(TestCluster cluster, string table)
         return bytes.ToArray();
     }
 
-    public static byte[] Zip(params string[] csvFiles)
+    public static byte[] Zip(params string[] csvFiles) => ZipOf([.. csvFiles.Select((text, i) => ($"{i}.csv", text))]);
+
+    public static byte[] ZipOf(params (string Name, string Text)[] files)
     {
         using var bytes = new MemoryStream();
         using (var zip = new ZipArchive(bytes, ZipArchiveMode.Create))
         {
-            foreach (var (i, text) in csvFiles.Index())
+            foreach (var (name, text) in files)
             {
-                using var entry = zip.CreateEntry($"{i}.csv").Open();
+                using var entry = zip.CreateEntry(name).Open();
                 entry.Write(Encoding.UTF8.GetBytes(text));
             }
         }
