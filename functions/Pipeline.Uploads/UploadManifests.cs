@@ -19,18 +19,11 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
     /// <summary>Writes the manifest, under a name derived from the data: telling the same twice changes nothing.</summary>
     public async Task WriteAsync(string dataset, CancellationToken cancellationToken)
     {
-        if (await DescribeAsync(dataset, cancellationToken) is not { } manifest)
-            return;
-        try
-        {
-            var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(manifest, StoredJson.Options));
-            await store.WriteAsync(JobFiles.Container, PathOf(manifest), json, WriteCondition.IfAbsent, cancellationToken);
-        }
-        catch (ConditionFailedException)
-        {
-            // This very data was announced before.
-        }
+        if (await DescribeAsync(dataset, cancellationToken) is { } manifest) await TryWriteAsync(manifest, cancellationToken);
     }
+
+    /// <summary>Writes the manifest of a version whose commit has changed rows. Returns false if the version has one already.</summary>
+    internal Task<bool> TryWriteAsync(DeltaSnapshot changed, CancellationToken ct) => TryWriteAsync(Describe(changed, changed.Version), ct);
 
     /// <summary>
     /// Writes the manifest of a change that no marker has followed: an erasure, expired rows, or another engine's commit. The changes of
@@ -85,15 +78,31 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
         ? FormattableString.Invariant($"{file.Path} {file.Length} {file.LastModified.ToUnixTimeMilliseconds()}")
         : $"{file.Path} {file.ETag}";
 
+    private static UploadManifest Describe(DeltaSnapshot table, long lastChange) => new(
+        table.Dataset, Fingerprint.Of(table.Dataset, table.Metadata.Id, SqlText.Number(lastChange)),
+        table.Files.Count, table.Files.Values.Sum(file => file.Size));
+
+    private async Task<bool> TryWriteAsync(UploadManifest manifest, CancellationToken ct)
+    {
+        try
+        {
+            var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(manifest, StoredJson.Options));
+            await store.WriteAsync(JobFiles.Container, PathOf(manifest), json, WriteCondition.IfAbsent, ct);
+            return true;
+        }
+        catch (ConditionFailedException)
+        {
+            return false; // This very data was announced before.
+        }
+    }
+
     private async Task<UploadManifest?> DescribeAsync(string dataset, CancellationToken ct)
     {
         // Deleting a file restores the list of files from before it came, so a table is known by its version.
         if (await datasets.Log.FindAsync(dataset, ct) is { HasSchema: true } table)
         {
             var version = await datasets.Log.LastChangeAsync(table, after: -1, ct);
-            var fingerprint = Fingerprint.Of(dataset, table.Metadata.Id, SqlText.Number(version));
-            return version < 0 ? null
-                : new UploadManifest(dataset, fingerprint, table.Files.Count, table.Files.Values.Sum(file => file.Size));
+            return version < 0 ? null : Describe(table, version);
         }
 
         var files = await datasets.ReadAsync(dataset, null, ct);

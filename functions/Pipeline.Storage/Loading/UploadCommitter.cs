@@ -6,7 +6,11 @@ namespace Pipeline.Storage;
 /// <param name="Columns">The files' columns.</param>
 /// <param name="Summary">What they have done to the dataset.</param>
 /// <param name="Table">The table afterwards.</param>
-internal sealed record UploadCommit(IReadOnlyList<ColumnSchema> Columns, UploadSummary Summary, DeltaSnapshot? Table);
+internal sealed record UploadCommit(IReadOnlyList<ColumnSchema> Columns, UploadSummary Summary, DeltaSnapshot? Table)
+{
+    /// <summary>Whether <see cref="Table"/> is the very version that added the files. Otherwise they were known, or had no rows.</summary>
+    public bool HasAdded { get; init; }
+}
 
 /// <summary>Adds uploaded Parquet files to a dataset in one commit, whether a client sent them or an import job converted them.</summary>
 internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
@@ -38,6 +42,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>Whether uploaded Parquet files are hashed. Those of jobs are not.</summary>
     public bool HashesFiles { get; init; }
 
+    /// <summary>The catalog in which the caller has just resolved the table, for the first attempt; null to resolve the table.</summary>
+    public RelationCatalog? Resolved { get; init; }
+
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
     /// <param name="dataset">The dataset.</param>
     /// <param name="uploaded">The Parquet files, already in the dataset's folder.</param>
@@ -65,10 +72,14 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         var uploads = HashesFiles ? await UploadFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct) : Imports;
         DeltaSnapshot? before = null;
         var rowsRemoved = 0L;
-        var after = await tables.CommitAsync(dataset, ChangeAsync, ct, replacesAll: replace);
+        TableChange? last = null;
+        var after = await tables.CommitAsync(dataset, async table => last = await ChangeAsync(table), ct, replacesAll: replace, Resolved);
         var warnings = before is null or { AwaitsColumns: true } || after is null ? [] : SchemaChanges(before, after);
         if (after is not null) warnings.AddRange(DescribeDuplicates(after, uploads));
-        return new UploadCommit(columns, new UploadSummary(files.Sum(file => file.Footer.Rows), rowsRemoved, warnings), after);
+        return new UploadCommit(columns, new UploadSummary(files.Sum(file => file.Footer.Rows), rowsRemoved, warnings), after)
+        {
+            HasAdded = last is { Added.Count: > 0 },
+        };
 
         bool IsUpload(DatasetFile file) => !Copies.ContainsKey(Delivery.NameOf(file.Object.Path));
 

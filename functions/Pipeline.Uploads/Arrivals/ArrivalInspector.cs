@@ -32,7 +32,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
             if (folder.IsListed) FindMissing(folder);
             KeepDeleted(folder);
             await NotifyAsync(folder, ct);
-            if (await folder.Stored.TryReplaceAsync(Store, folder.ToEntries(), ct)) return folder;
+            if (await receipts.Lists.TryReplaceAsync(folder.Stored, folder.ToEntries(), ct)) return folder;
         }
 
         return null;
@@ -40,7 +40,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
 
     private async Task<ArrivalFolder?> ReadAsync(string dataset, OpenFiles? open, CancellationToken ct)
     {
-        var stored = await UnloadedList.ReadAsync(Store, dataset, ct);
+        var stored = await receipts.Lists.ReadAsync(dataset, ct);
         var state = await catalog.RecoverAsync(dataset, ct);
         if (state is NameState.Marked) return null;
         var table = state.Table;
@@ -87,7 +87,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
     private async Task RejectArchivedAsync(ArrivalFolder folder, DeltaSnapshot table, CancellationToken ct)
     {
         if (folder.Ready.Count == 0 || LoadOptions.Of(table).Duplicates == LoadPolicy.Allow) return;
-        var (records, logged) = (FileRecords.Of(table), table.LoggedObjects());
+        var (records, logged, mayHaveRows) = (FileRecords.Of(table), table.LoggedObjects(), UploadOrigin.MayHaveRowsOf(table));
         var suspects = new List<(ObjectInfo File, string Former)>();
         foreach (var file in folder.Ready)
         {
@@ -107,8 +107,10 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
         async Task<bool> WasLoadedAsync(string path) =>
             logged.Contains(path) || (!DatasetFolders.IsDataFile(path) && await ExistsAsync(folder, ImportReceipts.DonePathOf(path), ct));
 
-        async Task<bool> IsGoneWithoutHashAsync(string path) => records.GetValueOrDefault(Delivery.NameOf(path))?.Hash is null
-            && await WasLoadedAsync(path) && !await ExistsAsync(folder, path, ct);
+        bool MayLackHash(string name) => records.TryGetValue(name, out var record) ? record.Hash is null : mayHaveRows(name);
+
+        async Task<bool> IsGoneWithoutHashAsync(string path) =>
+            MayLackHash(Delivery.NameOf(path)) && await WasLoadedAsync(path) && !await ExistsAsync(folder, path, ct);
     }
 
     private async Task<bool> ExistsAsync(ArrivalFolder folder, string path, CancellationToken ct) =>

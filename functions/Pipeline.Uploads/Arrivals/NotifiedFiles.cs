@@ -14,7 +14,7 @@ internal static class NotifiedFiles
             && !DatasetUploads.IsRenamed(path);
 
     /// <summary>Adds a file to its table's <see cref="UnloadedList"/>, unless the table has it or does not want it.</summary>
-    public static async Task TryListAsync(DatasetCatalog catalog, ObjectInfo file, CancellationToken ct)
+    public static async Task TryListAsync(DatasetCatalog catalog, WaitingLists lists, ObjectInfo file, CancellationToken ct)
     {
         var isParquet = DatasetFolders.IsDataFile(file.Path);
         if (!IsPlainCopy(file.Path) || !(isParquet || TableFile.Is(file.Path))) return;
@@ -24,20 +24,11 @@ internal static class NotifiedFiles
             if (await catalog.Log.FindAsync(dataset, ct) is not { } table || !TableRules.IsMaintained(table)) return;
             if (LoadOptions.Of(table).Ignores(file.Path)) return;
             if (isParquet && UnloggedFiles.IsKnown(table, DeltaFiles.Describe(dataset, file))) return;
-            await AddAsync(catalog.Store, dataset, new(file.Path, file.ETag, UnloadedCause.Waiting, catalog.Time.GetUtcNow()), ct);
+            await lists.AddAsync(dataset, new(file.Path, file.ETag, UnloadedCause.Waiting, catalog.Time.GetUtcNow()), ct);
         }
         catch (StorageException e) when (!e.IsUnavailable)
         {
             // The watch must still be signalled, and reports a table that cannot be read.
-        }
-    }
-
-    private static async Task AddAsync(IObjectStore store, string dataset, UnloadedEntry entry, CancellationToken ct)
-    {
-        while (await UnloadedList.ReadShortAsync(store, dataset, MaxFiles, ct) is { } list)
-        {
-            if (list.Entries.GetValueOrDefault(entry.Path)?.ETag == entry.ETag) return;
-            if (await list.TryReplaceAsync(store, [entry, .. list.Entries.Values.Where(other => other.Path != entry.Path)], ct)) return;
         }
     }
 }

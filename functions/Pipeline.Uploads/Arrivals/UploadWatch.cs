@@ -45,7 +45,7 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         var needsNote = ArrivalFolder.IsCandidate(path) && TableFile.Is(path) && !CommitManifests.IsOfSpark(path) && receipts.CanNote(path);
         if (needsNote && !await receipts.NoteAsync(path, cancellationToken)) return;
         if (file is { IsRestored: false } && receipts.CanNote(path))
-            await NotifiedFiles.TryListAsync(writer.Catalog, file, cancellationToken);
+            await NotifiedFiles.TryListAsync(writer.Catalog, receipts.Lists, file, cancellationToken);
         await SignalAsync(client, path[..slash], EndsUpload(path), cancellationToken);
     }
 

@@ -14,11 +14,17 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
     {
         try
         {
-            if (await FindErrorAsync(file, ct) is null) return await read();
+            // Another part may have shown that the file is invalid.
+            if (file.Parts == 1 || await FindErrorAsync(file, ct) is null) return await read();
         }
         catch (Exception e) when (Bisection.IsRejection(e))
         {
-            await RejectAsync(file, e, ct);
+            if (await FindErrorAsync(file, ct) is null) await RejectAsync(file, e, ct);
+        }
+        catch (StorageException e) when (e is ObjectNotFoundException or ConditionFailedException)
+        {
+            // An earlier attempt may have rejected the file, which was then deleted or corrected.
+            if (await FindErrorAsync(file, ct) is null) throw;
         }
 
         return new ImportReport();
@@ -31,12 +37,17 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
     {
         var loader = new ArrivalLoader(catalog, tables, receipts);
         if (!plan.HasTable) await loader.AdoptAsync(plan.Dataset, ct);
+        var errors = plan.Files.Zip(await Concurrent.SelectAsync(plan.Files, file => FindErrorAsync(file, ct), ct))
+            .ToDictionary(pair => pair.First.Path, pair => pair.Second);
         var areWanted = await Concurrent.SelectAsync(
-            plan.Files, async file => await FindErrorAsync(file, ct) is null && await IsCurrentAsync(file, ct), ct);
+            plan.Files, async file => errors[file.Path] is null && await IsCurrentAsync(file, ct), ct);
         var wanted = await loader.SortAsync(plan.Dataset, [.. plan.Files.Where((_, i) => areWanted[i])], firstPartOf, ct);
-        await Bisection.CommitAsync(wanted, CommitSomeAsync, (file, error) => RejectAsync(file, error, ct));
-        var errors = await Concurrent.SelectAsync(plan.Files, file => FindErrorAsync(file, ct), ct);
-        return [.. plan.Files.Zip(errors).Where(pair => pair.Second is not null).Select(pair => (pair.First, pair.Second!))];
+        await Bisection.CommitAsync(wanted, CommitSomeAsync, async (file, error) =>
+        {
+            await RejectAsync(file, error, ct);
+            errors[file.Path] = await FindErrorAsync(file, ct);
+        });
+        return [.. plan.Files.Where(file => errors[file.Path] is not null).Select(file => (file, errors[file.Path]!))];
 
         async Task CommitSomeAsync(ImportFile[] files)
         {

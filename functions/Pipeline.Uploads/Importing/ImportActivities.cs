@@ -65,13 +65,16 @@ public sealed class ImportActivities(
     private async Task<ImportShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
     {
         var (dataset, replace, batch) = ImportJobKind.Read(await specs.ReadAsync(run.JobId, cancellationToken));
-        var known = await ColumnsOfAsync(dataset, replace, isOfCopies: batch is not null, cancellationToken);
+        var table = await FindTableAsync(dataset, replace, isOfCopies: batch is not null, cancellationToken);
         var files = new List<ImportFile>();
-        var table = await tables.FindLogAsync(dataset, cancellationToken);
         var options = LoadOptions.Of(table);
         var waiting = (await receipts.FindAsync(dataset, cancellationToken))
             .Where(one => batch is null || (one.Note.Job == batch && one.Note.Started == one.File.ETag))
             .Where(one => !one.Note.IsCopy || !options.Ignores(one.File.Path)).ToList();
+        // Only a file that may be divided is opened here.
+        var hidden = waiting.Exists(one => one.File.Length > PartBytes)
+            ? (await pseudonyms.FindAsync(dataset, cancellationToken)).Columns : [];
+        var known = await ColumnsOfAsync(table, replace, hidden, cancellationToken);
         foreach (var (file, note) in waiting)
             files.Add(await DivideAsync(file, options.Complete(note.Options, file.Path), known, cancellationToken));
 
@@ -88,19 +91,24 @@ public sealed class ImportActivities(
             : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
     }
 
-    private async Task<KnownColumns> ColumnsOfAsync(string dataset, bool replaces, bool isOfCopies, CancellationToken ct)
+    // A plain folder becomes a table, unless the import replaces the folder.
+    private async Task<DeltaSnapshot?> FindTableAsync(string dataset, bool replaces, bool isOfCopies, CancellationToken ct)
     {
+        if (replaces) return await tables.FindLogAsync(dataset, ct);
         try
         {
-            return await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, replaces, ct);
+            return await tables.FindAsync(dataset, ct);
         }
         catch (Exception e) when (isOfCopies && Bisection.IsRejection(e))
         {
             // A bad Parquet file has arrived in the plain folder since this batch began.
             await new ArrivalLoader(catalog, tables, receipts).AdoptAsync(dataset, ct);
-            return await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, replaces, ct);
+            return await tables.FindAsync(dataset, ct);
         }
     }
+
+    private Task<KnownColumns> ColumnsOfAsync(DeltaSnapshot? table, bool replaces, IReadOnlyList<string> hidden, CancellationToken ct) =>
+        DatasetTypes.ColumnsOfAsync(catalog, table is { HasSchema: true } ? DatasetCatalog.SnapshotOf(table) : null, replaces, hidden, ct);
 
     private async Task<ImportFile> DivideAsync(ObjectInfo file, TextOptions options, KnownColumns known, CancellationToken ct)
     {
@@ -145,7 +153,8 @@ public sealed class ImportActivities(
         var hidden = (await pseudonyms.FindAsync(dataset, ct)).Columns;
         try
         {
-            return await ReadAsync(plan, part, await ColumnsOfAsync(dataset, plan.Replaces, plan.IsOfCopies, ct), hidden, ct);
+            var table = await FindTableAsync(dataset, plan.Replaces, plan.IsOfCopies, ct);
+            return await ReadAsync(plan, part, await ColumnsOfAsync(table, plan.Replaces, hidden, ct), hidden, ct);
         }
         catch (DamagedFileException) when (hidden.Count > 0)
         {
@@ -229,7 +238,9 @@ public sealed class ImportActivities(
 
     private async Task<long> WriteAsync(string parquet, string target, CancellationToken ct)
     {
+        var footer = await FooterReader.ReadAsync(parquet, target, ct);
         await using var content = PortableFile.OpenRead(parquet);
-        return (await footers.ReadAsync(await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct), ct)).Rows;
+        footers.Add(await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct), footer);
+        return footer.Rows;
     }
 }

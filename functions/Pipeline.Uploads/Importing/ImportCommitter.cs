@@ -34,7 +34,7 @@ internal sealed class ImportCommitter(
         if (plan.IsOfCopies)
             rejected = await new CopiedBatch(plan, catalog, tables, receipts).CommitAsync(FirstPartOf, CommitCopiesAsync, ct);
         else
-            await CommitAsync([.. plan.Files], await Concurrent.SelectAsync(plan.Files, file => DescribeAsync(file, ct), ct), ct);
+            await CommitAsync([.. plan.Files], await Concurrent.SelectAsync(plan.Files, file => DescribeAsync(file, ct), ct), null, ct);
 
         var outcome = Summarize([.. rejected.Select(one => Path.GetFileName(one.File.Path))]);
         try
@@ -59,13 +59,16 @@ internal sealed class ImportCommitter(
     {
         var deliveries = await Concurrent.SelectAsync(sources, file => DescribeAsync(file, ct), ct);
         // An earlier attempt of this task may have committed them.
-        var table = await tables.FindLogAsync(plan.Dataset, ct);
+        var relations = catalog.Relations.ForStatement();
+        var table = (await relations.FindStateAsync(plan.Dataset, ct)).Table;
         var logged = table?.LoggedObjects() ?? [];
         var uncommitted = deliveries.Where((_, i) => !logged.Contains(FirstPartOf(sources[i]))).ToList();
         var known = (await new KnownContent(catalog, tables, plan.Dataset).SettleAsync(table, uncommitted, ct))
-            .Select(file => file.File.Path);
+            .ConvertAll(file => file.File.Path);
         _known.UnionWith(sources.IntersectBy(known, file => file.Path));
-        if (sources.Except(_known).ToArray() is { Length: > 0 } others) await CommitAsync(others, deliveries, ct);
+        // Recording the known files has made a new version.
+        var resolved = table is not null && known.Count == 0 ? relations : null;
+        if (sources.Except(_known).ToArray() is { Length: > 0 } others) await CommitAsync(others, deliveries, resolved, ct);
     }
 
     private async Task<Delivery> DescribeAsync(ImportFile file, CancellationToken ct)
@@ -84,7 +87,7 @@ internal sealed class ImportCommitter(
         ? await tables.Pseudonyms.KeyAsync(hashes.Aggregate((all, next) => ContentHash.Of(all + next)), ct)
         : hashes.Aggregate(BlockHash.Combine);
 
-    private async Task CommitAsync(ImportFile[] sources, IEnumerable<Delivery> deliveries, CancellationToken ct)
+    private async Task CommitAsync(ImportFile[] sources, IEnumerable<Delivery> deliveries, RelationCatalog? resolved, CancellationToken ct)
     {
         var targets = sources.SelectMany(PartsOf, (file, part) => part.Target(file.Path)).ToList();
         // A part without rows leaves no file.
@@ -93,7 +96,7 @@ internal sealed class ImportCommitter(
         var empty = sources.Select(file => DatasetFolders.DataName(file.Path))
             .Except(files.Select(file => DatasetUploads.ShownName(file.Path)));
         var byName = deliveries.ToDictionary(file => file.Name);
-        var committer = plan.IsOfCopies ? new UploadCommitter(Store, catalog, tables) { Copies = byName }
+        var committer = plan.IsOfCopies ? new UploadCommitter(Store, catalog, tables) { Copies = byName, Resolved = resolved }
             : new UploadCommitter(Store, catalog, tables) { Imports = byName };
         _commits.Add(await committer.CommitAsync(
             plan.Dataset, files, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]));
@@ -138,9 +141,13 @@ internal sealed class ImportCommitter(
         await RemoveUnusedPartsAsync(ct);
 
         // The subscribers' jobs warn of the files that are listed by then.
-        if (plan.IsOfCopies || await Store.FindAsync(DatasetFolders.Container, UnloadedList.PathOf(plan.Dataset), ct) is not null)
+        var loaded = _sources.Concat(_known).Select(file => (file.Path, file.ETag)).ToHashSet();
+        if (plan.IsOfCopies && loaded.Count == plan.Files.Count && await receipts.Lists.TryClearAsync(plan.Dataset, loaded, ct))
         {
-            var loaded = _sources.Concat(_known).Select(file => (file.Path, file.ETag)).ToHashSet();
+            if (_commits is [{ HasAdded: true, Table: { } table }] && await manifests.TryWriteAsync(table, ct)) return;
+        }
+        else if (plan.IsOfCopies || await Store.FindAsync(DatasetFolders.Container, UnloadedList.PathOf(plan.Dataset), ct) is not null)
+        {
             var open = new OpenFiles { Imported = [.. plan.Files.Select(file => file.Path)], Loaded = loaded };
             await new ArrivalInspector(catalog, receipts).InspectAsync(plan.Dataset, open, ct);
         }

@@ -57,6 +57,9 @@ public sealed class ImportReceipts(IObjectStore store)
 
     private static readonly TimeSpan s_new = TimeSpan.FromMinutes(10);
 
+    /// <summary>The lists of waiting files as this instance has last seen them.</summary>
+    internal WaitingLists Lists { get; } = new(store);
+
     /// <summary>Notes a file that is about to come with an upload of which somebody tells the end.</summary>
     /// <param name="file">Its path in the container.</param>
     /// <param name="options">What the file does not say.</param>
@@ -71,7 +74,7 @@ public sealed class ImportReceipts(IObjectStore store)
     /// <returns>Whether it is to become rows without more being said: it is new or has changed, and is not held.</returns>
     public async Task<bool> NoteAsync(string file, CancellationToken cancellationToken)
     {
-        if (await FindNoteAsync<ImportedFile>(Done, file, cancellationToken) is { } done && (await store.FindAsync(DatasetFolders.Container, file, cancellationToken))?.ETag == done.ETag) return false;
+        if (await FindOutcomeAsync(file, cancellationToken) is { } done && (await store.FindAsync(DatasetFolders.Container, file, cancellationToken))?.ETag == done.ETag) return false;
         if (TxtFiles.Is(file) && !await TxtFiles.IsDelimitedAsync(store, file, cancellationToken)) return false;
         try
         {
@@ -80,7 +83,7 @@ public sealed class ImportReceipts(IObjectStore store)
         }
         catch (ConditionFailedException)
         {
-            return await FindNoteAsync<WaitingFile>(Waiting, file, cancellationToken) is not { IsHeld: true };
+            return await FindWaitingAsync(file, cancellationToken) is not { IsHeld: true };
         }
     }
 
@@ -139,7 +142,7 @@ public sealed class ImportReceipts(IObjectStore store)
         await foreach (var (path, note) in WaitingAsync(dataset, cancellationToken))
         {
             if (!note.IsHeld && await store.FindAsync(DatasetFolders.Container, path, cancellationToken) is { } file && (alsoStarted || note.Started != file.ETag)
-                && (await FindNoteAsync<ImportedFile>(Done, path, cancellationToken))?.ETag != file.ETag)
+                && (await FindOutcomeAsync(path, cancellationToken))?.ETag != file.ETag)
                 waiting.Add((file, note));
         }
 
@@ -200,15 +203,27 @@ public sealed class ImportReceipts(IObjectStore store)
 
     internal static string DonePathOf(string file) => PathOf(Done, file);
 
-    internal Task<WaitingFile?> FindWaitingAsync(string file, CancellationToken ct) => FindNoteAsync<WaitingFile>(Waiting, file, ct);
+    /// <summary>The note of a waiting file, in one request; null if it has none.</summary>
+    internal async Task<WaitingFile?> FindWaitingAsync(string file, CancellationToken ct)
+    {
+        try
+        {
+            return await store.ReadJsonAsync<WaitingFile>(DatasetFolders.Container, WaitingPathOf(file), StoredJson.Options, ct);
+        }
+        catch (ObjectNotFoundException)
+        {
+            return null;
+        }
+    }
 
-    internal Task<ImportedFile?> FindOutcomeAsync(string file, CancellationToken ct) => FindNoteAsync<ImportedFile>(Done, file, ct);
+    internal async Task<ImportedFile?> FindOutcomeAsync(string file, CancellationToken ct) =>
+        (await store.FindJsonAsync<ImportedFile>(DatasetFolders.Container, DonePathOf(file), StoredJson.Options, ct))?.Value;
 
     /// <summary>Whether a file has become rows, or was refused, as it is.</summary>
     public async Task<bool> IsDoneAsync(ObjectInfo file, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(file);
-        return (await FindNoteAsync<ImportedFile>(Done, file.Path, cancellationToken))?.ETag == file.ETag;
+        return (await FindOutcomeAsync(file.Path, cancellationToken))?.ETag == file.ETag;
     }
 
     /// <summary>Notes what became of a file: it no longer waits.</summary>
@@ -225,7 +240,7 @@ public sealed class ImportReceipts(IObjectStore store)
         foreach (var note in await store.ListAsync(DatasetFolders.Container, prefix, cancellationToken).Select(f => f.Path).ToListAsync(cancellationToken))
         {
             var file = $"{dataset}/{note[prefix.Length..^".json".Length]}";
-            if (await FindNoteAsync<ImportedFile>(Done, file, cancellationToken) is { IsRaw: false } done
+            if (await FindOutcomeAsync(file, cancellationToken) is { IsRaw: false } done
                 && (await store.FindAsync(DatasetFolders.Container, file, cancellationToken))?.ETag == done.ETag)
                 await store.DeleteAsync(DatasetFolders.Container, file, cancellationToken);
         }
@@ -236,12 +251,9 @@ public sealed class ImportReceipts(IObjectStore store)
         await foreach (var found in store.ListSortedAsync(DatasetFolders.Container, WaitingFolderOf(dataset), cancellationToken))
         {
             var file = FileOfNote(found.Path);
-            if (await FindNoteAsync<WaitingFile>(Waiting, file, cancellationToken) is { } note) yield return (file, note);
+            if (await FindWaitingAsync(file, cancellationToken) is { } note) yield return (file, note);
         }
     }
-
-    private async Task<T?> FindNoteAsync<T>(string folder, string file, CancellationToken cancellationToken) where T : class =>
-        (await store.FindJsonAsync<T>(DatasetFolders.Container, PathOf(folder, file), StoredJson.Options, cancellationToken))?.Value;
 
     private Task<ObjectInfo> WriteAsync<T>(string folder, string file, T note, WriteCondition condition, CancellationToken cancellationToken) =>
         store.WriteAsync(DatasetFolders.Container, PathOf(folder, file), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(note, StoredJson.Options)), condition, cancellationToken);

@@ -20,12 +20,14 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
         (await ReadShortAsync(store, dataset, int.MaxValue, ct))!;
 
     /// <summary>The list if it has fewer entries than a limit; otherwise null.</summary>
-    public static async Task<UnloadedList?> ReadShortAsync(IObjectStore store, string dataset, int limit, CancellationToken ct)
+    /// <remarks>A <paramref name="cached"/> list that is still the stored version is not read again.</remarks>
+    public static async Task<UnloadedList?> ReadShortAsync(
+        IObjectStore store, string dataset, int limit, CancellationToken ct, UnloadedList? cached = null)
     {
         var stored = await store.FindAsync(DatasetFolders.Container, PathOf(dataset), ct);
+        if (cached is not null && cached.ETag == stored?.ETag && cached.Entries.Count < limit) return cached;
         var entries = stored is null ? [] : (await ReadLinesAsync(store, dataset, limit, ct)).Entries;
-        if (entries.Count >= limit) return null;
-        return new UnloadedList(dataset, stored?.ETag, entries.ToDictionary(entry => entry.Path, StringComparer.Ordinal));
+        return entries.Count >= limit ? null : Of(dataset, stored?.ETag, entries);
     }
 
     /// <summary>The number of files that cannot be loaded, and the first of them. Failures come before files that await a commit.</summary>
@@ -71,7 +73,7 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
         {
             list = await ReadAsync(store, dataset, ct);
         }
-        while (!await list.TryReplaceAsync(store, [.. change(list.Entries.Values)], ct));
+        while (await list.TryReplaceAsync(store, [.. change(list.Entries.Values)], ct) is null);
     }
 
     /// <summary>Adds entries, in place of earlier ones with their paths.</summary>
@@ -82,12 +84,17 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
     public UnloadedEntry? Find(ObjectInfo file) =>
         Entries.TryGetValue(file.Path, out var entry) && entry.ETag == file.ETag && !entry.IsWaiting ? entry : null;
 
-    /// <summary>Stores other entries, unless they are the same. Returns false if the list has changed since it was read.</summary>
-    public async Task<bool> TryReplaceAsync(IObjectStore store, IReadOnlyList<UnloadedEntry> entries, CancellationToken ct)
+    /// <summary>Stores other entries, unless they are the same.</summary>
+    /// <returns>The new list; null if the list has changed since it was read.</returns>
+    public async Task<UnloadedList?> TryReplaceAsync(IObjectStore store, IReadOnlyList<UnloadedEntry> entries, CancellationToken ct)
     {
-        if (entries.Count == 0) return ETag is null || await store.DeleteIfMatchAsync(DatasetFolders.Container, PathOf(Dataset), ETag, ct);
+        if (entries.Count == 0)
+        {
+            var isGone = ETag is null || await store.DeleteIfMatchAsync(DatasetFolders.Container, PathOf(Dataset), ETag, ct);
+            return isGone ? Of(Dataset, null, []) : null;
+        }
 
-        if (entries.Count == Entries.Count && entries.All(entry => entry == Entries.GetValueOrDefault(entry.Path))) return true;
+        if (entries.Count == Entries.Count && entries.All(entry => entry == Entries.GetValueOrDefault(entry.Path))) return this;
         var waiting = entries.Count(entry => entry.IsWaiting);
         var lines = entries.OrderBy(entry => entry.Cause).ThenBy(entry => entry.Path, StringComparer.Ordinal)
             .Prepend<object>(new Summary(entries.Count - waiting, waiting))
@@ -96,14 +103,16 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
         try
         {
             var condition = ETag is null ? WriteCondition.IfAbsent : WriteCondition.IfMatch(ETag);
-            await store.WriteAsync(DatasetFolders.Container, PathOf(Dataset), content, condition, ct);
-            return true;
+            return Of(Dataset, (await store.WriteAsync(DatasetFolders.Container, PathOf(Dataset), content, condition, ct)).ETag, entries);
         }
         catch (ConditionFailedException)
         {
-            return false;
+            return null;
         }
     }
+
+    private static UnloadedList Of(string dataset, string? etag, IEnumerable<UnloadedEntry> entries) =>
+        new(dataset, etag, entries.ToDictionary(entry => entry.Path, StringComparer.Ordinal));
 
     private static async Task<(Summary Summary, List<UnloadedEntry> Entries)> ReadLinesAsync(
         IObjectStore store, string dataset, int max, CancellationToken ct)

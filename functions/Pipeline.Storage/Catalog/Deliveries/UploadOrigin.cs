@@ -37,6 +37,13 @@ internal static class UploadOrigin
     /// <summary>Whether a file lists its parts.</summary>
     public static bool HasParts(DeltaAdd file) => FileOrigin.WriterOf(file) == Writer;
 
+    /// <summary>A test of names that needs no request. It is false only for an upload of which the table has no rows.</summary>
+    public static Func<string, bool> MayHaveRowsOf(DeltaSnapshot table)
+    {
+        var (names, merged) = (table.Files.Values.Select(NameOf).ToHashSet(), table.Files.Values.Where(HasParts).ToList());
+        return name => names.Contains(name) || merged.Exists(file => MayHaveNames(file, name, name));
+    }
+
     /// <summary>The tags of a converted copy: they retain the size of the upload.</summary>
     public static IReadOnlyDictionary<string, string?> TagsOfCopy(DeltaAdd source) =>
         new Dictionary<string, string?> { [UploadedBytes] = BytesOf(source).ToString(CultureInfo.InvariantCulture) };

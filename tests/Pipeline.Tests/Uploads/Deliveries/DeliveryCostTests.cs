@@ -18,14 +18,14 @@ public sealed class DeliveryCostTests(ITestOutputHelper output)
         await folder.DeliverAsync("north/first.csv", "shop,amount\n0,1\n");
         var early = await DeliverAsync("north/early.csv", "1,10");
 
-        await AddHistoryAsync(cluster, files: 2_000);
+        await AddHistoryAsync(cluster, files: TestTier.Count(gate: 2_000, inLongRun: 20_000));
         var late = await DeliverAsync("north/late.csv", "2,100");
 
         foreach (var request in late) output.WriteLine($"{request} {request.Listed.Count}");
         Assert.Equal("111", await session.RunAsync("select sum(amount)::int from sales"));
         Assert.Null((await folder.DescribeAsync()).Health);
         Assert.Equal(early.Sum(request => request.Listed.Count), late.Sum(request => request.Listed.Count));
-        Assert.InRange(late.Count(request => request.IsOfDatasets), 1, 64);
+        Assert.InRange(late.Count(request => request.IsOfDatasets), 1, 40);
 
         var rejected = await DeliverAsync("north/bad.csv", "3,VOID");
         Assert.InRange(rejected.Sum(request => request.Listed.Count), 0, 20);
