@@ -58,8 +58,11 @@ internal sealed class SubscribedRefresh(JobService jobs, JobReceipts receipts, I
         {
             await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, ct);
         }
-        catch (ConflictException)
+        catch (Exception e) when (e is ConflictException or not (SpecException or StorageException or OperationCanceledException))
         {
+            // If two instances schedule the job at the same moment, the task hub rejects one with an error of its own.
+            if (e is not ConflictException && await client.GetInstanceAsync(id, ct) is null) throw;
+
             // Its starter may have died before the receipt, and may have seen earlier versions.
             if ((await FindLastAsync(client, ct)).Receipt?.At == last?.At) await receipts.WriteAsync(receipt, ct);
             return null;
