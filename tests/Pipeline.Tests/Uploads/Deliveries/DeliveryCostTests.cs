@@ -19,13 +19,18 @@ public sealed class DeliveryCostTests(ITestOutputHelper output)
         var early = await DeliverAsync("north/early.csv", "1,10");
 
         await AddHistoryAsync(cluster, files: TestTier.Count(gate: 2_000, inLongRun: 20_000));
+        // A commit of 20,000 records makes a checkpoint, which the next delivery loads.
+        var afterCheckpoint = await DeliverAsync("north/next.csv", "4,0");
+        Assert.InRange(afterCheckpoint.Count(IsOfLoad), 1, 40);
+        Assert.InRange(afterCheckpoint.Sum(request => request.Listed.Count), 0, 20);
         var late = await DeliverAsync("north/late.csv", "2,100");
 
         foreach (var request in late) output.WriteLine($"{request} {request.Listed.Count}");
         Assert.Equal("111", await session.RunAsync("select sum(amount)::int from sales"));
         Assert.Null((await folder.DescribeAsync()).Health);
         Assert.Equal(early.Sum(request => request.Listed.Count), late.Sum(request => request.Listed.Count));
-        Assert.InRange(late.Count(request => request.IsOfDatasets), 1, 40);
+        Assert.InRange(late.Count(IsOfLoad), 1, 38);
+        Assert.InRange(late.Count(request => request.IsOfDatasets), 1, 64);
 
         var rejected = await DeliverAsync("north/bad.csv", "3,VOID");
         Assert.InRange(rejected.Sum(request => request.Listed.Count), 0, 20);
@@ -59,6 +64,9 @@ public sealed class DeliveryCostTests(ITestOutputHelper output)
         Assert.Single(cluster.Storage.TakeRequests(), request => request is { Method: "LIST", Path: "sales/" });
         Assert.Equal("11", await session.RunAsync("select sum(amount)::int from sales"));
     }
+
+    // A host looks the table's policy up again after two seconds: twice in a delivery, and more often on a busy machine.
+    private static bool IsOfLoad(StorageRequest request) => request.IsOfDatasets && request.Path != $"sales/{DataUse.PolicyFile}";
 
     // The blobs, receipts and records of files whose rows were deleted since.
     private static async Task AddHistoryAsync(TestCluster cluster, int files)
