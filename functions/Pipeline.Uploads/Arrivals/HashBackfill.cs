@@ -20,6 +20,13 @@ internal sealed class HashBackfill(DatasetCatalog catalog, TableCommitter tables
         var records = FileRecords.Of(table);
         var blobs = folder.Delivered.Except(folder.Ready).Except(folder.Importing.Select(one => one.File))
             .Where(file => CanHash(file) && records.GetValueOrDefault(Delivery.NameOf(file.Path))?.Hash is null).ToList();
+        if (blobs.Exists(file => DatasetUploads.IsOfOtherWriter(file.Path)))
+        {
+            // Without a marker of Spark's, such a file is no delivery: a Delta writer has committed it, perhaps in a compaction.
+            var markers = await SuccessMarkers.ReadAsync(catalog.Store, folder.Dataset, folder.Objects, ct);
+            blobs.RemoveAll(file => DatasetUploads.IsOfOtherWriter(file.Path) && markers.Above(file.Path) is null);
+        }
+
         if (blobs.Count == 0 || records.Count >= FileRecords.MaxRecords) return true;
 
         var unhashed = await FileRecords.WithoutHashAsync(catalog.Store, table, ct);

@@ -35,6 +35,23 @@ public sealed class UnhashedFileTests(SharedCluster shared) : IClassFixture<Shar
     }
 
     [Fact]
+    public async Task File_ThatAnotherEngineHasCommitted_IsNoDelivery_SoTheSweepCommitsNothing()
+    {
+        var folder = new DeliveryFolder(shared.Cluster, "mixed");
+        await _session.RunAsync("create table mixed as select 1 as n");
+        var (log, blobs) = (shared.Cluster.AnyHost().Get<DatasetCatalog>().Log, shared.Cluster.Storage.Objects);
+        var table = (await log.FindAsync("mixed", default))!;
+        var (own, name) = (table.Files.Values.Single(), $"part-00000-{Guid.NewGuid()}-c000.zstd.parquet");
+        await blobs.CopyAsync(DatasetFolders.Container, DeltaPath.ToObject("mixed", own.Path), $"mixed/{name}", default);
+        var copy = DeltaFiles.Describe("mixed", (await blobs.FindAsync(DatasetFolders.Container, $"mixed/{name}", default))!);
+        await log.Committer.TryCommitAsync("mixed", table, "WRITE", [new() { Add = copy with { Stats = own.Stats } }], default);
+
+        await folder.LoadAsync();
+
+        Assert.Equal(table.Version + 1, (await log.FindAsync("mixed", default))!.Version);
+    }
+
+    [Fact]
     public async Task CopiedFile_ThatIsArchivedBeforeItIsHashed_IsListed()
     {
         var folder = new DeliveryFolder(shared.Cluster, "early");
