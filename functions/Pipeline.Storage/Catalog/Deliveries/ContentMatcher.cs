@@ -195,6 +195,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
             where ArchiveNames.MayBeArchiveOf(part.Name, name)
                 || (!_corrected.Contains(file.Name) && ArchiveNames.MayBeCopyOf(part.Name, name))
             from correction in _byName[name].Concat(_byFormerName[name])
+            where !KeysOf(correction).Intersect(part.Keys).Any()
             select correction).FirstOrDefault();
 
         // A compressed file, or a member with a date in its name, also lies unpacked in its folder, with other content.
