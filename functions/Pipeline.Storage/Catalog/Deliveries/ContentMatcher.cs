@@ -186,11 +186,11 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
             where other.Name != file.Name && other.At <= file.At && ArchiveNames.MayBeArchiveOf(other.Name, name)
             select other).FirstOrDefault();
 
-        // A file, or one of its members, is a copy of a version that was corrected.
+        // A file, or one of its members, is a copy of a version that was corrected. To correct a duplicate leaves its original valid.
         private FileRecord? CorrectionOf(FileRecord file) => (
             from part in PartsOf(file)
             from old in part.Keys.SelectMany(key => _superseded[key])
-            where !old.AllNames().Intersect(file.AllNames()).Any()
+            where !old.AllNames().Intersect(file.AllNames()).Any() && old.Find(FileDefectKind.Duplicate) is null
             from name in old.AllNames()
             where ArchiveNames.MayBeArchiveOf(part.Name, name)
                 || (!_corrected.Contains(file.Name) && ArchiveNames.MayBeCopyOf(part.Name, name))
