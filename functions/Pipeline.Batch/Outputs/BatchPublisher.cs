@@ -183,7 +183,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         {
             await store.DeleteAsync(DatasetFolders.Container, path, cancellationToken);
             if (output.Mode == BatchOutputSpec.Change)
-                await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(output.Dataset, path), cancellationToken);
+                await store.DeleteAsync(DatasetFolders.Container, DatasetFolders.OriginsOf(output.Dataset, path), cancellationToken);
         }
     }
 

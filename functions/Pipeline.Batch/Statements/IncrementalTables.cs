@@ -26,7 +26,7 @@ internal static partial class IncrementalTables
     }
 
     /// <summary>The rows that were added since the last run that committed; all rows before the first.</summary>
-    /// <exception cref="StorageException">They cannot be told from the others.</exception>
+    /// <exception cref="StorageException">The log no longer shows which rows are new.</exception>
     public static async Task<OpenTable> OpenAsync(
         DatasetCatalog datasets, BatchSpec spec, string name, DatasetVersion dataset, CancellationToken ct)
     {

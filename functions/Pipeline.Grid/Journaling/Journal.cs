@@ -43,7 +43,7 @@ internal sealed class Journal
     public bool IsAtRest => View.IsEmpty && !_file.MayExist;
 
     /// <summary>Whether this instance has seen work in the log that the view lacks.</summary>
-    public bool LacksWork => _shard.WorkCame != _refreshed?.WorkCame;
+    public bool LacksWork => _shard.WorkArrivals != _refreshed?.WorkArrivals;
 
     /// <summary>Whether the view may lack commits from longer ago than some time.</summary>
     public bool IsOlderThan(TimeSpan age) => _refreshed is not { } last || _time.GetElapsedTime(last.At) >= age;
@@ -98,10 +98,10 @@ internal sealed class Journal
 
     private async Task ReadLogAsync()
     {
-        var refresh = new Refresh(_time.GetTimestamp(), _shard.WorkCame);
+        var refresh = new Refresh(_time.GetTimestamp(), _shard.WorkArrivals);
         await _log.ReadAsync(View.Rebase, Stopping);
         _refreshed = refresh;
     }
 
-    private sealed record Refresh(long At, long WorkCame);
+    private sealed record Refresh(long At, long WorkArrivals);
 }

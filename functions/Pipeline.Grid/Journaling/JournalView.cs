@@ -34,7 +34,7 @@ internal sealed class JournalView
 
     public bool SeesOtherLeases
     {
-        get { lock (_gate) return _leases.SeesOthers; }
+        get { lock (_gate) return _leases.SeesOtherLeases; }
     }
 
     /// <summary>What its file should have, the position after its last entry, and its <see cref="Revision"/>.</summary>

@@ -26,7 +26,7 @@ internal sealed class LeaseAcquirer
 
     private async Task ClaimAndDecideAsync()
     {
-        var waiting = View.UseLeases((view, leases) => _planner.Claim(view, leases, leases.SeesOthers ? _share : UnitShare.All));
+        var waiting = View.UseLeases((view, leases) => _planner.Claim(view, leases, leases.SeesOtherLeases ? _share : UnitShare.All));
         if (!HasClaims && View.SeesOtherLeases)
         {
             var others = await _peers.ReadAllAsync();

@@ -20,7 +20,7 @@ internal sealed class LeaseTable(GridState state)
 
     public IReadOnlyCollection<UnitKey> Claims => _claims;
 
-    public bool SeesOthers => _ofOthers.Count > 0;
+    public bool SeesOtherLeases => _ofOthers.Count > 0;
 
     /// <summary>Grows with each change of its own leases and claims.</summary>
     public long Revision { get; private set; }

@@ -19,7 +19,7 @@ internal sealed class GridScheduler(GridShards shards, GridSettings settings, Ti
         var began = time.GetTimestamp();
         while (true)
         {
-            var seen = shard.WorkCame;
+            var seen = shard.WorkArrivals;
             var assignments = await shard.Calls.RouteAsync(calls => calls.RequestAsync(host, request, ct), ct);
             if (assignments.Count > 0 || request.MaxTasks == 0)
                 return assignments;

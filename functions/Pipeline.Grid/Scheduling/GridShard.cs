@@ -28,7 +28,7 @@ internal sealed class GridShard : IAsyncDisposable
     private readonly Lazy<Task> _loop;
     private TaskCompletionSource _work = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HashSet<string> _touched = new(StringComparer.Ordinal);
-    private long _workCame;
+    private long _workArrivals;
     private long _looked;
 
     public GridShard(
@@ -53,7 +53,7 @@ internal sealed class GridShard : IAsyncDisposable
     public ICallRouter Calls { get; }
 
     /// <summary>Counts the times that work came up.</summary>
-    public long WorkCame => Volatile.Read(ref _workCame);
+    public long WorkArrivals => Volatile.Read(ref _workArrivals);
 
     /// <summary>Commits so far, of all instances.</summary>
     public long Commits => _writer.Number;
@@ -80,7 +80,7 @@ internal sealed class GridShard : IAsyncDisposable
         while (true)
         {
             var work = Volatile.Read(ref _work).Task;
-            if (WorkCame != seen)
+            if (WorkArrivals != seen)
                 return true;
             var left = time - _time.GetElapsedTime(began);
             if (left <= TimeSpan.Zero)
@@ -167,9 +167,9 @@ internal sealed class GridShard : IAsyncDisposable
         }
         foreach (var job in _touched)
             _wakeups.Need(job);
-        if (_writer.State.WorkCame != _workCame)
+        if (_writer.State.WorkArrivals != _workArrivals)
         {
-            Volatile.Write(ref _workCame, _writer.State.WorkCame);
+            Volatile.Write(ref _workArrivals, _writer.State.WorkArrivals);
             Interlocked.Exchange(ref _work, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         }
         foreach (var command in batch)

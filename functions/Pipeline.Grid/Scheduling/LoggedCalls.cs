@@ -3,7 +3,9 @@ using Pipeline.Grid.State;
 
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>Commits the calls of a single process to the log. That has all that was acknowledged, and meets every prerequisite.</summary>
+/// <summary>
+/// Commits the calls of a single process to the log. The log has every acknowledged call, so no call waits for a prerequisite.
+/// </summary>
 internal sealed class LoggedCalls(GridShard shard, HostCommands hosts) : IHostCalls, ICallRouter
 {
     public bool SeesOtherLeases => false;

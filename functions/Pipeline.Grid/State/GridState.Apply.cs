@@ -11,7 +11,7 @@ internal sealed partial class GridState
     public void Apply(GridEvent happened)
     {
         if (happened is UnitsAdded or ResultsAdded or HostBanned)
-            WorkCame++;
+            WorkArrivals++;
         switch (happened)
         {
             case HostRegistered e: Apply(e); break;

@@ -29,7 +29,7 @@ internal sealed partial class GridState
     public GridIndex Index { get; } = new();
 
     /// <summary>Grows whenever there may be more to hand out: those who wait for work look again.</summary>
-    public long WorkCame { get; private set; }
+    public long WorkArrivals { get; private set; }
 
     public void Begin()
     {

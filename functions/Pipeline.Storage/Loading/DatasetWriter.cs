@@ -261,7 +261,7 @@ public sealed class DatasetWriter(
     {
         var key = (DeltaPath.FromObject(table.Dataset, target), (string?)null);
         return table.Files.ContainsKey(key)
-            || (table.Removed.ContainsKey(key) && !table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline));
+            || (table.Removed.ContainsKey(key) && !table.IsOfPipeline);
     }
 
     // A file that a version of the table has is never overwritten. Files that an uploaded log will name keep their names.
@@ -269,7 +269,7 @@ public sealed class DatasetWriter(
     {
         if (table is null || options.AwaitsLog) return target;
         var key = (DeltaPath.FromObject(table.Dataset, target), (string?)null);
-        var isNamedByLog = !table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) || DatasetFolders.IsTableFile(target);
+        var isNamedByLog = !table.IsOfPipeline || DatasetFolders.IsTableFile(target);
         return isNamedByLog && !table.Files.ContainsKey(key) && !table.Removed.ContainsKey(key) ? target
             : DatasetUploads.PendingName(target);
     }
@@ -381,7 +381,8 @@ public sealed class DatasetWriter(
         try
         {
             return await catalog.Access.GrantsApplyAsync(ct) && await listing.Log.FindAsync(dataset, ct) is { } table
-                && table.Metadata.Configuration.Keys.Any(key => key is TableRules.OfPipeline or TableRules.Creator or TableLineage.Setting);
+                && table.Metadata.Configuration.Keys.Any(
+                    key => key is DeltaMetadata.OfPipeline or TableRules.Creator or TableLineage.Setting);
         }
         catch (DeltaException)
         {

@@ -18,7 +18,7 @@ internal static class UnloggedFiles
     {
         // What other programs leave in the folders of their tables is nobody's upload.
         var files = await CopyPins.Of(store).ListOwnAsync(dataset, table, ct);
-        var isOurs = table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline)
+        var isOurs = table?.IsOfPipeline
             ?? files.Exists(f => DatasetPseudonyms.IsSetting(f.Path));
         return NotInLog(dataset, table, files, isOurs);
     }

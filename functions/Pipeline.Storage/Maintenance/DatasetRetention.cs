@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -23,12 +22,12 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         }
 
         var columns = (await catalog.FindAsync(dataset, ct)).Columns;
-        var column = columns.FirstOrDefault(c => Same(c.Name, retention.Column))
+        var column = columns.FirstOrDefault(c => NameScope.Same(c.Name, retention.Column))
             ?? throw new SchemaMismatchException($"Dataset '{dataset}' has no column '{retention.Column}'.{NearestName.Hint(retention.Column, columns.Select(c => c.Name))}");
         if (!RowRetention.IsTime(column.Type)) throw new SchemaMismatchException(
             $"Column '{column.Name}' of dataset '{dataset}' is {column.Type}. Specify a DATE or TIMESTAMP column.");
-        await store.WriteAsync(DatasetFolders.Container, RowRetention.PathOf(dataset),
-            new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(retention with { Column = column.Name })), WriteCondition.None, ct);
+        retention = retention with { Column = column.Name };
+        await store.WriteJsonAsync(DatasetFolders.Container, RowRetention.PathOf(dataset), retention, null, ct);
     }
 
     /// <summary>Removes the files of a dataset whose rows are all too old, in one commit. Earlier versions can be read as long as after any other change.</summary>
@@ -52,13 +51,12 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
     // Null where nobody knows, and the file stays.
     private static DateTime? NewestOf(DeltaSnapshot table, DeltaAdd file, string name)
     {
-        if (table.Columns.FirstOrDefault(c => Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.SqlType)) return null;
+        if (table.Columns.FirstOrDefault(c => NameScope.Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.SqlType))
+            return null;
         var newest = table.Metadata.PartitionColumns.Contains(column.Name)
             ? file.PartitionValues.GetValueOrDefault(column.StoredName)
             : DeltaStatistics.Read(file.Stats, [new ColumnSchema(column.Name, column.SqlType)])?.Columns.GetValueOrDefault(column.Name)?.Max;
         if (!DateTime.TryParse(newest, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at)) return null;
         return column.SqlType == "DATE" ? at.AddDays(1) : at;
     }
-
-    private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 }

@@ -7,8 +7,7 @@ internal static class EmptyFolders
 {
     public static async Task RemoveAsync(IObjectStore store, CancellationToken ct)
     {
-        var account = store.Innermost() is TwoAccountObjectStore both ? both.Of(DatasetFolders.Container) : store.Innermost();
-        if (account is not IHierarchicalStore lake) return;
+        if (store.AccountOf(DatasetFolders.Container) is not IHierarchicalStore lake) return;
         var empty = (await lake.ListEmptyFoldersAsync(DatasetFolders.Container, ct)).ToHashSet();
         foreach (var level in empty.Where(IsOurs).GroupBy(path => path.AsSpan().Count('/')).OrderByDescending(level => level.Key))
             await Concurrent.ForEachAsync(level, path => lake.DeleteFolderAsync(DatasetFolders.Container, path, ct), ct);

@@ -10,4 +10,12 @@ public static class ObjectStoreLayers
             store = layer.Inner;
         return store;
     }
+
+    /// <summary>The outermost layer of a kind; null if the store has none.</summary>
+    internal static T? Layer<T>(this IObjectStore store) where T : class =>
+        store as T ?? (store as IObjectStoreLayer)?.Inner.Layer<T>();
+
+    /// <summary>The store beneath all layers that has a container, of which an app with two accounts has two.</summary>
+    internal static IObjectStore AccountOf(this IObjectStore store, string container) =>
+        store.Innermost() is TwoAccountObjectStore two ? two.Of(container).AccountOf(container) : store.Innermost();
 }

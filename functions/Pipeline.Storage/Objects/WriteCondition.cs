@@ -17,6 +17,9 @@ public readonly record struct WriteCondition
         return new WriteCondition { ETag = etag };
     }
 
+    /// <summary>The object is as it was read: it has this ETag, or with null it is still absent.</summary>
+    internal static WriteCondition IfUnchanged(string? etag) => etag is null ? IfAbsent : IfMatch(etag);
+
     /// <summary>Whether the object must not exist.</summary>
     public bool MustBeAbsent { get; private init; }
 

@@ -64,7 +64,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
         var objects = await Store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct)
             .ToDictionaryAsync(file => file.Path, StringComparer.Ordinal, ct);
         if (table is not null) await RemoveIgnoredAsync(objects, table, ct);
-        if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return objects;
+        if (table?.IsOfPipeline != true) return objects;
         var unlisted = table.Files.Keys.Select(key => DeltaPath.ToObject(dataset, key.Path)).Where(path => !objects.ContainsKey(path));
         var found = await Concurrent.SelectAsync(unlisted.ToList(), path => Store.FindAsync(DatasetFolders.Container, path, ct), ct);
         foreach (var file in found.OfType<ObjectInfo>()) objects[file.Path] = file;
@@ -129,7 +129,7 @@ internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts re
 
     private static void FindParquet(ArrivalFolder folder)
     {
-        var isForeign = folder.Table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == false;
+        var isForeign = folder.Table?.IsOfPipeline == false;
         var unknown = UnloggedFiles.NotInLog(folder.Dataset, folder.Table, [.. folder.Objects.Values], includesCopies: true).ToHashSet();
         var live = folder.Table?.Files.Keys.Select(key => DeltaPath.ToObject(folder.Dataset, key.Path)).ToHashSet() ?? [];
         foreach (var file in folder.Objects.Values.Where(file => ArrivalFolder.IsCandidate(file.Path)))

@@ -39,7 +39,7 @@ internal sealed class WriterCommits(DatasetCatalog catalog, ArrivalFolder folder
 
         var delivering = folder.Ready.Where(file => CommitManifests.IsOfSpark(file.Path) && !DatasetUploads.IsRenamed(file.Path))
             .Select(file => markers.Above(file.Path)).OfType<SuccessMarker>().ToHashSet();
-        if (folder.Table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true)
+        if (folder.Table?.IsOfPipeline == true)
             folder.Overwrite = await new OverwriteFinder(catalog.Store, folder, folder.Table).FindAsync(manifests, delivering, ct);
     }
 

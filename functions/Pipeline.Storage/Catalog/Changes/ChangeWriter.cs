@@ -128,7 +128,7 @@ internal sealed class ChangeWriter(
         if (written.Sum(part => part.Rows) > 0)
         {
             var add = await AddAsync(rest, _partitionBy.ToDictionary(name => name, source.PartitionValues.GetValueOrDefault), ct);
-            if (FileOrigin.IsTracked(source) && table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline))
+            if (FileOrigin.IsTracked(source) && table.IsOfPipeline)
             {
                 var sql = $"SELECT DISTINCT {s_rowId} - {MetadataColumns.FirstRowId(number)} FROM {own} WHERE \"$leaves\" ORDER BY 1";
                 add = await FileOrigin.CutAsync(

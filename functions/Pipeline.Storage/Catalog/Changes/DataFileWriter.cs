@@ -25,8 +25,7 @@ internal class DataFileWriter(IObjectStore store, FooterReader footers)
         }
         catch (ConditionFailedException)
         {
-            var stored = await store.FindAsync(DatasetFolders.Container, path, ct)
-                ?? throw new ObjectNotFoundException(DatasetFolders.Container, path);
+            var stored = await store.GetAsync(DatasetFolders.Container, path, ct);
             return (stored, await footers.ReadAsync(stored, ct));
         }
     }

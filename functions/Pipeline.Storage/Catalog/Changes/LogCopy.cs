@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace Pipeline.Storage;
 
 /// <summary>
@@ -101,7 +98,6 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     private async Task WriteCheckpointAsync(long number, CancellationToken ct)
     {
         var version = await log.ReadAsync(table, new DatasetVersion(table.Dataset, number), ct);
-        var state = new DeltaState();
         IEnumerable<DeltaAction> actions =
         [
             new() { Protocol = version.Protocol, MetaData = version.Metadata },
@@ -109,7 +105,7 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
             .. version.Removed.Values.Select(file => new DeltaAction { Remove = file }),
             .. version.Files.Values.Select(file => new DeltaAction { Add = file }),
         ];
-        foreach (var action in actions) state.Apply(Moved(action));
+        var state = DeltaState.After(null, actions.Select(Moved));
         var path = DeltaPath.InHistory(DeltaPath.Checkpoint(name, number), History.Id);
         await log.Writer.WriteCheckpointAsync(path, new DeltaSnapshot(name, number, version.CommittedAt, state), state.Removed.Values, ct);
     }
@@ -122,23 +118,14 @@ internal sealed class LogCopy(DeltaLog log, DeltaSnapshot table, string name, st
     };
 
     // Whoever has recorded a version of the old name must not take this table for it, so it has another id.
-    private DeltaMetadata Moved(DeltaMetadata metadata) => new LogLayout().RecordIn(metadata with
+    private DeltaMetadata Moved(DeltaMetadata metadata)
     {
-        Id = new Guid(Hash($"{name}/{TableLineage.IdOf(table.Metadata)}").AsSpan(0, 16)).ToString(),
-        Configuration = new Dictionary<string, string?>(metadata.Configuration)
-        {
-            [TableLineage.Setting] = TableLineage.AfterRename(table, metadata).ToJson(),
-        },
-    });
+        var id = new Guid(Convert.FromHexString(HexDigest.Of($"{run}{name}/{TableLineage.IdOf(table.Metadata)}", 32)));
+        return new LogLayout().RecordIn(TableLineage.AfterRename(table, metadata).RecordIn(metadata with { Id = id.ToString() }));
+    }
 
-    private byte[] Hash(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(run + text));
+    private string ShortHash(string text) => HexDigest.Of(run + text, 12);
 
-    private string ShortHash(string text) => Convert.ToHexStringLower(Hash(text))[..12];
-
-    private StorageException Interrupted() =>
-        new($"Write conflict: another writer has dropped, renamed or erased '{table.Dataset}' while it was copied. Try again.")
-        {
-            Code = ErrorCodes.WriteConflict,
-            MayHeal = true,
-        };
+    private StorageException Interrupted() => StorageException.WriteConflict(
+        $"Write conflict: another writer has dropped, renamed or erased '{table.Dataset}' while it was copied. Try again.", mayHeal: true);
 }

@@ -14,14 +14,11 @@ internal sealed record NumberedFile(int Number, SnapshotFile File)
     {
         var loaded = await catalog.LoadAsync([.. files.Select(file => file.File)], ct);
         var fetcher = new ParquetFetcher(catalog.Store, catalog.Footers);
-        var fetched = new ParquetFile[files.Count];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFetches, CancellationToken = ct };
-        await Parallel.ForAsync(0, files.Count, options, async (i, token) =>
+        return await Concurrent.SelectAsync([.. files.Zip(loaded)], ParallelFetches, async (file, token) =>
         {
-            var local = await fetcher.FetchAsync(loaded[i].Slice(columns), folder, token);
-            var all = new RowSpan(0, MetadataColumns.FirstRowId(files[i].Number));
-            fetched[i] = local.ToFile(partitionBy, loaded[i].Partition) with { Spans = [all] };
-        });
-        return fetched;
+            var local = await fetcher.FetchAsync(file.Second.Slice(columns), folder, token);
+            var all = new RowSpan(0, MetadataColumns.FirstRowId(file.First.Number));
+            return local.ToFile(partitionBy, file.Second.Partition) with { Spans = [all] };
+        }, ct);
     }
 }

@@ -73,11 +73,7 @@ internal sealed class SmallFileWriter(DatasetCatalog catalog, DeltaSnapshot tabl
     private async Task<DeltaAdd[]> StoreAsync(List<WrittenFile> files, CancellationToken ct)
     {
         var writer = new DataFileWriter(catalog.Store, catalog.Footers);
-        var added = new DeltaAdd[files.Count];
-        await Parallel.ForAsync(
-            0, files.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = ct },
-            async (i, token) =>
-                added[i] = await writer.AddAsync(table.Dataset, nameOf(i), files[i].Path, [], token) with { Footer = null });
-        return added;
+        return await Concurrent.SelectAsync([.. files.Index()], ParallelRequests, async (file, token) =>
+            await writer.AddAsync(table.Dataset, nameOf(file.Index), file.Item.Path, [], token) with { Footer = null }, ct);
     }
 }

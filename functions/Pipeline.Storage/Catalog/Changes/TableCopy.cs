@@ -107,9 +107,7 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     /// <summary>Copies the files of all versions that are retained.</summary>
     public async Task CopyFilesAsync(CancellationToken ct)
     {
-        var live = table.Files.Keys.Select(key => key.Path).ToHashSet(StringComparer.Ordinal);
-        var removed = table.Removed.Values.Where(file => !live.Contains(file.Path))
-            .Select(file => new DeltaAdd { Path = file.Path, Size = file.Size ?? -1, Tags = file.Tags });
+        var removed = table.Departed().Select(file => new DeltaAdd { Path = file.Path, Size = file.Size ?? -1, Tags = file.Tags });
         var deferred = await DeferAsync(table.Files.Values.Concat(removed), ct);
         await Concurrent.ForEachAsync(table.Files.Values, file => CopyAsync(file, deferred, ct), ct);
         await Concurrent.ForEachAsync(removed, file => CopyIfRetainedAsync(file, deferred, ct), ct);
@@ -163,6 +161,6 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         if (!deferred.Contains(source) && (await CopyPins.Of(_store).Store.FindAsync(Container, target, ct))?.Length != file.Size)
             await _store.CopyAsync(Container, source, target, ct);
         if (FileOrigin.WriterOf(file) is null) return;
-        await _store.CopyAsync(Container, FileOrigin.ListOf(table.Dataset, source), FileOrigin.ListOf(name, target), ct);
+        await _store.CopyAsync(Container, DatasetFolders.OriginsOf(table.Dataset, source), DatasetFolders.OriginsOf(name, target), ct);
     }
 }

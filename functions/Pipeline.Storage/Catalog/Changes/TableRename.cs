@@ -117,9 +117,6 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     public static StorageException Taken(string name) =>
         new($"The dataset '{name}' already exists. Choose another name, or drop it first.") { Code = ErrorCodes.DuplicateTable };
 
-    private static StorageException Changed(string dataset) =>
-        new($"Write conflict: dataset '{dataset}' changed during the rename, so it keeps its name. Stop its writers, and try again.")
-        {
-            Code = ErrorCodes.WriteConflict,
-        };
+    private static StorageException Changed(string dataset) => StorageException.WriteConflict(
+        $"Write conflict: dataset '{dataset}' changed during the rename, so it keeps its name. Stop its writers, and try again.");
 }

@@ -32,8 +32,7 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
                 + "longer retained. Choose a later version.");
         }
 
-        var isSameSchema = latest.Metadata.SchemaString == past.Metadata.SchemaString
-            && latest.Metadata.PartitionColumns.SequenceEqual(past.Metadata.PartitionColumns);
+        var isSameSchema = latest.Metadata.HasSchemaOf(past.Metadata);
         var change = new TableChange("RESTORE")
         {
             Added = added,

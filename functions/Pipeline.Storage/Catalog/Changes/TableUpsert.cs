@@ -46,10 +46,7 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
                 : null;
         }, ct);
         foreach (var path in isOurs ? [] : changes.Added.Select(file => DeltaPath.ToObject(table.Dataset, file.Path)))
-        {
-            await store.DeleteAsync(DatasetFolders.Container, path, ct);
-            await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, path), ct);
-        }
+            await DeltaFiles.DeleteAsync(store, table.Dataset, path, ct);
 
         return isOurs;
     }

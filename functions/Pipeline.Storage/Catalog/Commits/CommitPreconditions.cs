@@ -15,7 +15,7 @@ internal sealed class CommitPreconditions(IObjectStore store, DatasetListing lis
     public async Task<bool> HoldAsync(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
-        var isOurs = before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true;
+        var isOurs = before?.IsOfPipeline == true;
         var hasTable = isOurs ? listing.Log.HasAsync(before!, ct) : Task.FromResult(true);
         var hasFiles = HasFilesAsync();
         await Task.WhenAll(hasTable, hasFiles);

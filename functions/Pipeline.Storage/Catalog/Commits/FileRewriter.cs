@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -183,8 +181,8 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers, Sem
     private async Task<DeltaAdd> WriteOnceAsync(
         string dataset, DeltaAdd file, string content, Func<TaskFolder, Task<string>> write, CancellationToken ct)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{file.Key} {file.Size} {file.ModificationTime}\n{content}{Owner}"));
-        var path = DatasetUploads.RewrittenName(DeltaPath.ToObject(dataset, file.Path), Convert.ToHexStringLower(hash)[..12]);
+        var hash = HexDigest.Of($"{file.Key} {file.Size} {file.ModificationTime}\n{content}{Owner}", 12);
+        var path = DatasetUploads.RewrittenName(DeltaPath.ToObject(dataset, file.Path), hash);
         var copy = await store.FindAsync(DatasetFolders.Container, path, ct) ?? await OnDiskAsync(() => StoreAsync(path, write, ct), ct);
         var described =
             DeltaFiles.Describe(dataset, copy, await footers.ReadAsync(copy, ct), file.PartitionValues.Select(p => (p.Key, p.Value)));
@@ -195,15 +193,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers, Sem
     {
         using var folder = TaskFolder.Create();
         await using var local = PortableFile.OpenRead(await write(folder));
-        try
-        {
-            return await store.WriteAsync(DatasetFolders.Container, path, local, WriteCondition.IfAbsent, ct);
-        }
-        catch (ConditionFailedException)
-        {
-            return await store.FindAsync(DatasetFolders.Container, path, ct)
-                ?? throw new ObjectNotFoundException(DatasetFolders.Container, path);
-        }
+        return await store.CommitAsync(DatasetFolders.Container, path, local, ct);
     }
 
     private async Task<T> OnDiskAsync<T>(Func<Task<T>> work, CancellationToken ct)

@@ -185,12 +185,12 @@ public sealed class TableCommitter(
     /// Makes a dataset readable by other engines: a Delta table without column mapping, whose files have the schema's types.
     /// </summary>
     /// <exception cref="StorageException">Another program created the table.</exception>
-    internal Task<DeltaSnapshot?> RepairAsync(string dataset, CancellationToken ct) => CommitAsync(dataset, table =>
-        table is null ? null
-        : table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline)
-            ? new TableChange("REPAIR") { Repairs = true, KeepsAutoCommit = true }
-        : throw new StorageException($"Dataset '{dataset}' was created by another program. Only Pipeline's own tables can be repaired."),
-            ct);
+    internal Task<DeltaSnapshot?> RepairAsync(string dataset, CancellationToken ct) => CommitAsync(dataset, table => table switch
+    {
+        null => null,
+        { IsOfPipeline: true } => new TableChange("REPAIR") { Repairs = true, KeepsAutoCommit = true },
+        _ => throw new StorageException($"Dataset '{dataset}' was created by another program. Only Pipeline's own tables can be repaired."),
+    }, ct);
 
     /// <summary>Deletes a dataset with all that lies in its folder. From the first step on nobody sees any of it; what a killed host leaves, the next call or the next writer removes a minute later.</summary>
     /// <returns>False where there is none.</returns>
@@ -393,10 +393,6 @@ public sealed class TableCommitter(
         return change;
     }
 
-    private DatasetSnapshot Preview(string dataset, DeltaSnapshot? before, List<DeltaAction> actions)
-    {
-        var state = before is null ? new DeltaState() : new DeltaState(before);
-        actions.ForEach(state.Apply);
-        return DatasetCatalog.SnapshotOf(new DeltaSnapshot(dataset, (before?.Version ?? -1) + 1, time.GetUtcNow(), state));
-    }
+    private DatasetSnapshot Preview(string dataset, DeltaSnapshot? before, List<DeltaAction> actions) => DatasetCatalog.SnapshotOf(
+        new DeltaSnapshot(dataset, (before?.Version ?? -1) + 1, time.GetUtcNow(), DeltaState.After(before, actions)));
 }

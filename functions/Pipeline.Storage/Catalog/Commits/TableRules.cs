@@ -22,8 +22,7 @@ internal static class TableRules
     /// Whether Pipeline writes a table's checkpoints and deletes its old files. Not once another engine has added a feature: its actions
     /// would be lost.
     /// </summary>
-    public static bool IsMaintained(DeltaSnapshot table) =>
-        table.Metadata.Configuration.ContainsKey(OfPipeline) && ProtocolObstacle(table.Protocol) is null;
+    public static bool IsMaintained(DeltaSnapshot table) => table.IsOfPipeline && ProtocolObstacle(table.Protocol) is null;
 
     /// <summary>The CHECK constraints that other engines have given a table, in their own dialects.</summary>
     public static IEnumerable<KeyValuePair<string, string?>> ForeignConstraints(DeltaSnapshot table) => table.Metadata.Configuration
@@ -164,7 +163,7 @@ internal static class TableRules
         }
 
         var protocol = before?.Protocol ?? new DeltaProtocol();
-        if (before is null) settings[OfPipeline] = "true";
+        if (before is null) settings[DeltaMetadata.OfPipeline] = "true";
         if (change.Creator is { } creator) settings[Creator] = creator;
         if (before is not null) FormerColumns.Record(before, columns, settings);
         if (change.StreamingView is { } streaming) settings[StreamingViews.Setting] = StreamingViews.ToJson(streaming);
@@ -198,9 +197,8 @@ internal static class TableRules
             Configuration = settings,
         };
         if (protocol != before?.Protocol) yield return new DeltaAction { Protocol = protocol };
-        if (before?.Metadata is not { } old || old.SchemaString != metadata.SchemaString || old.Description != metadata.Description
-            || !old.Configuration.ToHashSet().SetEquals(settings)
-            || !old.PartitionColumns.SequenceEqual(metadata.PartitionColumns) || change.View is not null)
+        if (before?.Metadata is not { } old || !old.HasSchemaOf(metadata) || old.Description != metadata.Description
+            || !old.Configuration.ToHashSet().SetEquals(settings) || change.View is not null)
             yield return new DeltaAction { MetaData = metadata };
     }
 
@@ -213,7 +211,4 @@ internal static class TableRules
 
     /// <summary>Starts the id of the <c>txn</c> action that names the job which has created an empty table.</summary>
     public const string CreatedByJob = "pipeline.createdBy/";
-
-    /// <summary>The setting of tables that Pipeline has made, and so looks after: their old files, logs and uploads.</summary>
-    public const string OfPipeline = DeltaMetadata.OfPipeline;
 }

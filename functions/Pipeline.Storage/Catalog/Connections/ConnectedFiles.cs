@@ -56,9 +56,7 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, FileForma
     public static async Task<ConnectedFiles> ClassifyAsync(
         IObjectStore store, ConnectedName folder, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
     {
-        var formats = new FileFormat?[files.Count];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
-        await Parallel.ForAsync(0, files.Count, options, async (i, token) => formats[i] = await FormatOfAsync(store, files[i], token));
+        var formats = await Concurrent.SelectAsync(files, ParallelReads, (file, token) => FormatOfAsync(store, file, token), ct);
         var format = FileFormat.All.FirstOrDefault(one => formats.Contains(one), FileFormat.Parquet);
         var paths = files.Index().ToLookup(file => formats[file.Index] == format, file => file.Item.Path.Split('/', 2)[1]);
         if (!paths[false].Any()) return new ConnectedFiles(files, format);

@@ -15,9 +15,7 @@ internal static class NetCdfFiles
         if (options.Types.Count > 0) throw new StorageException($"'{name}' has NetCDF files, which take no types. Use CAST.");
         var (partitionColumns, partitions) = PartitionColumns.Read(name, files);
         var planned = await Concurrent.SelectAsync([.. files.Zip(partitions)], file => DescribeAsync(file.First, file.Second), ct);
-        return new DatasetSnapshot(
-            name, null, DatasetSchema.Join(name, planned, partitionColumns), partitionColumns,
-            [.. planned.Select(file => new SnapshotFile(file.Object, file.Partition) { Rows = file.Rows, Footer = file.Footer })]);
+        return DatasetSnapshot.OfFiles(name, planned, partitionColumns);
 
         async Task<DatasetFile> DescribeAsync(ObjectInfo file, IReadOnlyList<string?> partition)
         {

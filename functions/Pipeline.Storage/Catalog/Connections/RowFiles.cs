@@ -27,9 +27,7 @@ internal static class RowFiles
             .. files.Select((file, i) =>
                 new DatasetFile(file with { ETag = VersionOf(file).ToJson() }, partitions[i], Estimate(columns, file.Length, rowsPerByte))),
         ];
-        return new DatasetSnapshot(
-            name, null, DatasetSchema.Join(name, planned, partitionColumns), partitionColumns,
-            [.. planned.Select(file => new SnapshotFile(file.Object, file.Partition) { Rows = file.Rows, Footer = file.Footer })]);
+        return DatasetSnapshot.OfFiles(name, planned, partitionColumns);
 
         RowFileVersion VersionOf(ObjectInfo file) =>
             RowFileVersion.Of(file, types, target?.Options.Complete(options, file.Path) ?? options) with

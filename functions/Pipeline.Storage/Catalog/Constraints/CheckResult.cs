@@ -15,18 +15,8 @@ internal sealed record CheckResult(string Check, CheckAction Action, long Violat
     public static string QuarantineOf(string dataset) => $"{dataset}_quarantine";
 
     /// <summary>Those of a table; none if another program has damaged them.</summary>
-    public static IReadOnlyList<CheckResult> Of(DeltaMetadata? table)
-    {
-        try
-        {
-            var json = table?.Configuration.GetValueOrDefault(Setting);
-            return json is null ? [] : JsonSerializer.Deserialize<List<CheckResult>>(json, JsonSerializerOptions.Web) ?? [];
-        }
-        catch (JsonException)
-        {
-            return [];
-        }
-    }
+    public static IReadOnlyList<CheckResult> Of(DeltaMetadata? table) =>
+        ForeignJson.TryParse<List<CheckResult>>(table?.Configuration.GetValueOrDefault(Setting), JsonSerializerOptions.Web) ?? [];
 
     /// <summary>Records those of a commit in its table's properties. Returns whether these have changed.</summary>
     public static bool Record(TableChange change, Dictionary<string, string?> properties)

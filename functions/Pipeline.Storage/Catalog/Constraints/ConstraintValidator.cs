@@ -167,14 +167,9 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
         };
     }
 
-    private async Task<ParquetFile[]> FetchAsync(TableSchema table, IReadOnlyList<DeltaAdd> files, TaskFolder folder, CancellationToken ct)
-    {
-        var local = new ParquetFile[files.Count];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFetches, CancellationToken = ct };
-        await Parallel.ForAsync(0, files.Count, options, async (i, token) =>
-            local[i] = await TableValidator.FetchAsync(catalog.Store, catalog, before.Dataset, files[i], table, folder, token));
-        return local;
-    }
+    private Task<ParquetFile[]> FetchAsync(TableSchema table, IReadOnlyList<DeltaAdd> files, TaskFolder folder, CancellationToken ct) =>
+        Concurrent.SelectAsync(files, ParallelFetches, (file, token) =>
+            TableValidator.FetchAsync(catalog.Store, catalog, before.Dataset, file, table, folder, token), ct);
 
     // Files are fetched in groups, so that a large table fits an instance's disk.
     private static IEnumerable<List<DeltaAdd>> Groups(IEnumerable<DeltaAdd> files, double share = 1)

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using Pipeline.Sql;
 
@@ -29,25 +27,17 @@ internal sealed class IdentityCounters(DatasetCatalog datasets)
     public async Task<long> DrawAsync(DatasetSnapshot table, DatasetColumn column, long count, CancellationToken ct)
     {
         var identity = $"{table.Metadata!.CreatedTime}/{table.Metadata.Configuration.GetValueOrDefault(Epoch)}/{column.Default}";
-        var path = $"{table.Name}/{Folder}/{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 8)}.json";
+        var path = $"{table.Name}/{Folder}/{HexDigest.Of(identity, 16)}.json";
         var max = (await Concurrent.SelectAsync(table.Files, file => MaxAsync(table, file, column, ct), ct)).DefaultIfEmpty().Max();
         for (var attempt = 1; ; attempt++)
         {
             var stored = await datasets.Store.FindJsonAsync<Counter>(DatasetFolders.Container, path, JsonSerializerOptions.Web, ct);
             var last = Math.Max(max, stored?.Value.Last ?? 0);
             if (last > long.MaxValue - count) throw new StorageException($"The identity column '{column.Name}' has no numbers left.");
-            try
-            {
-                var counter = new Counter(last + count);
-                using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(counter, JsonSerializerOptions.Web));
-                var condition = stored is { ETag: var etag } ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
-                await datasets.Store.WriteAsync(DatasetFolders.Container, path, json, condition, ct);
-                return last;
-            }
-            catch (ConditionFailedException)
-            {
-                await Backoff.JitterAsync(Math.Min(attempt, 20), ct);
-            }
+            var condition = WriteCondition.IfUnchanged(stored?.ETag);
+            var written = await datasets.Store.TryWriteJsonAsync(DatasetFolders.Container, path, new Counter(last + count), condition, ct);
+            if (written is not null) return last;
+            await Backoff.JitterAsync(Math.Min(attempt, 20), ct);
         }
     }
 

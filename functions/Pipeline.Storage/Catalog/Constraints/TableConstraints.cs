@@ -143,15 +143,8 @@ internal sealed record TableConstraints(IReadOnlyList<KeyConstraint> Keys, IRead
 
     private static TableConstraints? Parse(string json)
     {
-        try
-        {
-            var stored = JsonSerializer.Deserialize<TableConstraints>(json, s_json);
-            return stored?.All.All(own => own is not (null or KeyConstraint { Columns: [] }) && !own.Columns.Contains(null)) == true
-                ? stored : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        var stored = ForeignJson.TryParse<TableConstraints>(json, s_json);
+        return stored?.All.All(own => own is not (null or KeyConstraint { Columns: [] }) && !own.Columns.Contains(null)) == true
+            ? stored : null;
     }
 }

@@ -35,6 +35,11 @@ public sealed record DatasetSnapshot(
     /// <summary>The columns that compactions sort it by.</summary>
     internal IReadOnlyList<string> ClusterColumns { get; init; } = [];
 
+    /// <summary>Some files without a log, whose footers are known.</summary>
+    internal static DatasetSnapshot OfFiles(string name, IReadOnlyList<DatasetFile> files, IReadOnlyList<string> partitionColumns) => new(
+        name, null, DatasetSchema.Join(name, files, partitionColumns), partitionColumns,
+        [.. files.Select(file => new SnapshotFile(file.Object, file.Partition) { Rows = file.Rows, Footer = file.Footer })]);
+
     /// <summary>The dataset as it is read once some columns have been added or widened.</summary>
     internal DatasetSnapshot With(IReadOnlyList<ColumnSchema>? changed) => changed is null ? this : this with
     {

@@ -207,13 +207,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>Reads the footers of files.</summary>
     /// <exception cref="CorruptParquetException">A file is no whole Parquet file.</exception>
     /// <exception cref="ObjectNotFoundException">A file is gone.</exception>
-    public async Task<IReadOnlyList<DatasetFile>> LoadAsync(IReadOnlyList<SnapshotFile> files, CancellationToken ct)
-    {
-        var loaded = new DatasetFile[files.Count];
-        await Parallel.ForAsync(0, files.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct }, async (i, token) =>
-            loaded[i] = new DatasetFile(files[i].Object, files[i].Partition, files[i].Footer ?? await footers.ReadAsync(files[i].Object, token)) { Deletes = files[i].Deletes });
-        return loaded;
-    }
+    public async Task<IReadOnlyList<DatasetFile>> LoadAsync(IReadOnlyList<SnapshotFile> files, CancellationToken ct) =>
+        await Concurrent.SelectAsync(files, ParallelReads, async (file, token) =>
+            new DatasetFile(file.Object, file.Partition, file.Footer ?? await footers.ReadAsync(file.Object, token))
+            {
+                Deletes = file.Deletes,
+            }, ct);
 
     /// <summary>A table's version as a dataset.</summary>
     internal static DatasetSnapshot SnapshotOf(DeltaSnapshot table) =>
@@ -288,9 +287,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         var files = await LoadAsync([.. objects.Select((o, i) => new SnapshotFile(o, values[i]))], ct);
         if (files.Select(file => LegacyCalendar.Find(file.Footer)).FirstOrDefault(found => found is not null) is { } julian)
             throw new CorruptParquetException(name, julian);
-        return new DatasetSnapshot(
-            name, null, DatasetSchema.Join(name, files, partitionColumns), partitionColumns,
-            [.. files.Select(f => new SnapshotFile(f.Object, f.Partition) { Rows = f.Rows, Footer = f.Footer })]);
+        return DatasetSnapshot.OfFiles(name, files, partitionColumns);
     }
 
     private async Task<DatasetNotFoundException> NotFoundAsync(Relation relation, List<string> others, CancellationToken ct)

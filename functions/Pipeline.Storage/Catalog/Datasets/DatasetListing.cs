@@ -38,9 +38,7 @@ public sealed class DatasetListing
         var files = table.Files.Values.Select(f => ObjectOf(dataset, f)).OrderBy(f => f.Path, StringComparer.Ordinal).ToList();
         if (table.HasSchema) return files;
         // Who leaves out the schema is not to be trusted with lengths, either.
-        for (var i = 0; i < files.Count; i++)
-            files[i] = await _store.FindAsync(files[i].Container, files[i].Path, ct)
-                ?? throw new ObjectNotFoundException(files[i].Container, files[i].Path);
+        for (var i = 0; i < files.Count; i++) files[i] = await _store.GetAsync(files[i].Container, files[i].Path, ct);
         return files;
     }
 

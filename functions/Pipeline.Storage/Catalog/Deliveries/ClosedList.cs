@@ -110,19 +110,7 @@ internal sealed record ClosedList(SourceRead Read, string Root, IReadOnlyList<Cl
     private static IEnumerable<DeltaTransaction> Stored(DeltaSnapshot table) =>
         table.Transactions.Values.Where(stored => IsRecord(stored.AppId));
 
-    private static ClosedList Parse(DeltaSnapshot table, string appId)
-    {
-        try
-        {
-            if (JsonSerializer.Deserialize<ClosedList>(appId.AsSpan(Prefix.Length), s_json) is
-                { Read.Dataset: not null, Root: not null } list)
-                return list;
-        }
-        catch (JsonException)
-        {
-            // Reported below.
-        }
-
-        throw new DeltaException(table.Dataset, "its list of deliveries is corrupt", "Restore its log from a backup.");
-    }
+    private static ClosedList Parse(DeltaSnapshot table, string appId) =>
+        ForeignJson.TryParse<ClosedList>(appId.AsSpan(Prefix.Length), s_json) is { Read.Dataset: not null, Root: not null } list ? list
+            : throw new DeltaException(table.Dataset, "its list of deliveries is corrupt", "Restore its log from a backup.");
 }

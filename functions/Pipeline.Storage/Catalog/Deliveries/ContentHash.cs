@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using Pipeline.Storage.NetCdf;
 
 namespace Pipeline.Storage;
@@ -16,7 +15,7 @@ internal static class ContentHash
     private const int Blocks = 64;
     private const int BlockBytes = 1 << 20;
 
-    public static string Of(string text) => Shorten(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    public static string Of(string text) => HexDigest.Of(text, 2 * Bytes);
 
     public static bool IsValid(string? hash) =>
         (IsKeyed(hash) ? hash![KeyedPrefix.Length..] : hash) is { Length: 2 * Bytes } digits && digits.All(char.IsAsciiHexDigitLower);

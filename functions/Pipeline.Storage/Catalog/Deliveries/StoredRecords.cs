@@ -44,20 +44,13 @@ internal static partial class StoredRecords
     // Null if another program has damaged the record.
     private static object? Parse(DeltaTransaction stored) => s_parsed.GetValue(stored, _ =>
     {
-        try
-        {
-            if (stored.AppId.StartsWith(PastPrefix, StringComparison.Ordinal))
-                return Parse<PastRecord>(stored, PastPrefix) is { File.Name: not null } past ? past : null;
-            return Parse<FileRecord>(stored, Prefix) is { Name: not null } file ? WithReleasedMove(file) : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        if (stored.AppId.StartsWith(PastPrefix, StringComparison.Ordinal))
+            return Parse<PastRecord>(stored, PastPrefix) is { File.Name: not null } past ? past : null;
+        return Parse<FileRecord>(stored, Prefix) is { Name: not null } file ? WithReleasedMove(file) : null;
     });
 
-    private static T? Parse<T>(DeltaTransaction stored, string prefix) =>
-        JsonSerializer.Deserialize<T>(stored.AppId.AsSpan(prefix.Length), s_json);
+    private static T? Parse<T>(DeltaTransaction stored, string prefix) where T : class =>
+        ForeignJson.TryParse<T>(stored.AppId.AsSpan(prefix.Length), s_json);
 
     // Version 1.5 recorded a move as a note.
     private static FileRecord WithReleasedMove(FileRecord file) => ReleasedMove().Match(file.Notes ?? "") is { Success: true } note

@@ -99,16 +99,9 @@ internal sealed record UnloadedList(string Dataset, string? ETag, IReadOnlyDicti
         var lines = entries.OrderBy(entry => entry.Cause).ThenBy(entry => entry.Path, StringComparer.Ordinal)
             .Prepend<object>(new Summary(entries.Count - waiting, waiting))
             .Select(line => JsonSerializer.Serialize(line, StoredJson.Options));
-        using var content = new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines)));
-        try
-        {
-            var condition = ETag is null ? WriteCondition.IfAbsent : WriteCondition.IfMatch(ETag);
-            return Of(Dataset, (await store.WriteAsync(DatasetFolders.Container, PathOf(Dataset), content, condition, ct)).ETag, entries);
-        }
-        catch (ConditionFailedException)
-        {
-            return null;
-        }
+        var content = Encoding.UTF8.GetBytes(string.Join('\n', lines));
+        var written = await store.TryWriteAsync(DatasetFolders.Container, PathOf(Dataset), content, WriteCondition.IfUnchanged(ETag), ct);
+        return written is null ? null : Of(Dataset, written.ETag, entries);
     }
 
     private static UnloadedList Of(string dataset, string? etag, IEnumerable<UnloadedEntry> entries) =>

@@ -53,17 +53,10 @@ internal static class UploadFindings
     // Any program can write a footer.
     private static FileFindings? Parse(string? json)
     {
-        try
-        {
-            var found = json is null ? null : JsonSerializer.Deserialize<FileFindings>(json, StoredJson.Options);
-            var isWhole = found is { Warnings: [], Defects: { } defects, Changes: { } changes } && defects.All(defect => defect is not null)
-                && changes.All(cells => cells?.Column is not null)
-                && found.Members?.All(one => one is { Name: not null, Hash: not null }) != false;
-            return isWhole ? found : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
+        var found = ForeignJson.TryParse<FileFindings>(json, StoredJson.Options);
+        var isWhole = found is { Warnings: [], Defects: { } defects, Changes: { } changes } && defects.All(defect => defect is not null)
+            && changes.All(cells => cells?.Column is not null)
+            && found.Members?.All(one => one is { Name: not null, Hash: not null }) != false;
+        return isWhole ? found : null;
     }
 }

@@ -198,7 +198,7 @@ internal static class UploadOrigin
         if (names.Count == 0)
             return file with { Tags = TagsOfCopy(file) };
         var tagged = await FileOrigin.TagAsync(store, dataset, file, Writer, 0, 0, parts, ct);
-        return tagged with { Tags = new Dictionary<string, string?>(tagged.Tags!) { [MinName] = names[0], [MaxName] = names[^1] } };
+        return tagged.Tagged(MinName, names[0]).Tagged(MaxName, names[^1]);
     }
 
     private static long BytesOf(DeltaAdd file) =>

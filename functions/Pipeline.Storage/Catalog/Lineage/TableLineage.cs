@@ -42,17 +42,8 @@ internal sealed record TableLineage
     public static TableLineage Of(DeltaMetadata? table)
     {
         if (table?.Configuration.GetValueOrDefault(Setting) is not { } json) return new TableLineage();
-        try
-        {
-            if (JsonSerializer.Deserialize<TableLineage>(json, s_json) is { Sources: not null } stored && stored.Sources.All(IsValid))
-                return stored;
-        }
-        catch (JsonException)
-        {
-            // The table stays usable.
-        }
-
-        return new TableLineage { IsIncomplete = true };
+        return ForeignJson.TryParse<TableLineage>(json, s_json) is { Sources: not null } stored && stored.Sources.All(IsValid)
+            ? stored : new TableLineage { IsIncomplete = true };
 
         static bool IsValid(DataSource? source) => source?.Name?.Split('/', 2) is [DatasetFolders.Container or "models", { Length: > 0 }];
     }

@@ -32,14 +32,8 @@ internal sealed class VersionReader(DatasetCatalog datasets)
         return past.Version < latest.Version && !TableLineage.IsVersioned(past.Metadata) ? WithAllSources(rows, latest) : rows;
     }
 
-    private static DatasetSnapshot WithAllSources(DatasetSnapshot rows, DeltaSnapshot latest)
-    {
-        var settings = new Dictionary<string, string?>(rows.Metadata!.Configuration)
-        {
-            [TableLineage.Setting] = TableLineage.Of(latest.Metadata).OfAllVersions().ToJson(),
-        };
-        return rows with { Metadata = rows.Metadata with { Configuration = settings } };
-    }
+    private static DatasetSnapshot WithAllSources(DatasetSnapshot rows, DeltaSnapshot latest) =>
+        rows with { Metadata = TableLineage.Of(latest.Metadata).OfAllVersions().RecordIn(rows.Metadata!) };
 
     /// <summary>Null for the latest version.</summary>
     public static async Task<Succession?> FindSuccessionAsync(DeltaLog log, DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Pipeline.Sql;
 
@@ -44,7 +43,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     internal async Task KeepAsync(string dataset, PseudonymColumns wanted, CancellationToken ct)
     {
         if (wanted.Columns.Count == 0) await store.DeleteAsync(DatasetFolders.Container, PathOf(dataset), ct);
-        else await store.WriteAsync(DatasetFolders.Container, PathOf(dataset), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(wanted)), WriteCondition.None, ct);
+        else await store.WriteJsonAsync(DatasetFolders.Container, PathOf(dataset), wanted, null, ct);
     }
 
     /// <summary>Whether all values of the columns are pseudonyms of the last generation, as far as a footer tells. Columns that a file lacks have none.</summary>
@@ -84,9 +83,9 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     internal async Task<ObjectInfo> ReplaceAsync(ObjectInfo file, string target, IReadOnlyList<string> columns, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        var local = await DownloadAsync(store, file.Container, file.Path, folder, ct);
+        var local = await store.DownloadAsync(file.Container, file.Path, folder.File("original.parquet"), ct);
         var known = (await FooterReader.ReadAsync(local, file.Path, ct)).Columns;
-        var there = columns.Where(c => known.Any(k => Same(k.Name, c))).ToList();
+        var there = columns.Where(c => known.Any(k => NameScope.Same(k.Name, c))).ToList();
         await using var replaced = PortableFile.OpenRead(await ReplaceAsync(local, file.Path, there, folder, ct));
         return await store.WriteAsync(file.Container, target, replaced, WriteCondition.None, ct);
     }
@@ -96,7 +95,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
         ObjectInfo file, string target, IReadOnlyList<string> columns, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        var local = await DownloadAsync(store, file.Container, file.Path, folder, ct);
+        var local = await store.DownloadAsync(file.Container, file.Path, folder.File("original.parquet"), ct);
         var parquet = await ReplaceAsync(local, file.Path, columns, folder, ct);
         var findings = DatasetUploads.IsRenamed(file.Path)
             ? UploadFindings.Of(await FooterReader.ReadAsync(local, file.Path, ct)) : FileFindings.None;
@@ -164,21 +163,10 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     /// <summary>Makes sure that a file or dataset has a column whose values can become pseudonyms.</summary>
     internal static void Check(string column, string name, IReadOnlyList<DatasetColumn> known)
     {
-        if (known.FirstOrDefault(c => Same(c.Name, column)) is not { } found)
+        if (known.FirstOrDefault(c => NameScope.Same(c.Name, column)) is not { } found)
             throw new SchemaMismatchException($"'{name}' has no column '{column}' to pseudonymise.{NearestName.Hint(column, known.Select(c => c.Name))} Rename the column, or change which columns are pseudonymised.");
         if (TextOf(found.Type, "") is null)
             throw new SchemaMismatchException($"Column '{found.Name}' of '{name}' is {found.Type}. Only strings, numbers, dates, times, booleans and UUIDs can be pseudonymised: split it into separate columns.");
-    }
-
-    /// <summary>Copies a stored file into a folder.</summary>
-    internal static async Task<string> DownloadAsync(
-        IObjectStore store, string container, string path, TaskFolder folder, CancellationToken ct)
-    {
-        var local = folder.File("original.parquet");
-        await using var content = await store.OpenReadAsync(container, path, ct);
-        await using var copy = File.Create(local);
-        await content.CopyToAsync(copy, ct);
-        return local;
     }
 
     /// <summary>Writes a local file again, with pseudonyms in some columns. Strings are replaced by <paramref name="ofString"/>.</summary>
@@ -208,8 +196,6 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
         var time when time.StartsWith("TIMESTAMP", StringComparison.Ordinal) => $"pseudonym_of_time(CAST(make_timestamp(epoch_us({value})) AS VARCHAR))",
         _ => null,
     };
-
-    private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 
     internal static string PathOf(string dataset) => $"{dataset}/{FileName}";
 }

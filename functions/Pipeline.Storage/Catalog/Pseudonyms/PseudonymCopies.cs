@@ -93,7 +93,7 @@ internal sealed class PseudonymCopies(
     private async Task<ObjectInfo> WriteAsync(string path, string target, List<string> columns, PseudonymRing ring, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        var local = await DatasetPseudonyms.DownloadAsync(store, DatasetFolders.Container, path, folder, ct);
+        var local = await store.DownloadAsync(DatasetFolders.Container, path, folder.File("original.parquet"), ct);
         var known = (await FooterReader.ReadAsync(local, path, ct)).Columns;
         string Remap(string text) => PseudonymText.Is(text) ? ring.Of(text) : text;
         await using var remapped = PortableFile.OpenRead(

@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Storage;
 
 /// <summary>Pseudonymises the rows that a dataset has already. One commit puts the new files in the place of the old ones, which go at once with all earlier versions.</summary>
@@ -22,9 +24,9 @@ public sealed class PseudonymRewriter(
         if (columns.Count > 0 && await FindTableAsync(dataset, ct) is { } table)
         {
             var snapshot = DatasetCatalog.SnapshotOf(table);
-            if (!table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline))
+            if (!table.IsOfPipeline)
                 throw new IncompatibleColumnsException($"Dataset '{dataset}' was created by another program, so its old versions cannot be removed. Write its rows to a new dataset with a job, pseudonymise that, and delete this one.");
-            columns = [.. columns.Select(c => snapshot.Columns.FirstOrDefault(k => Same(k.Name, c))?.Name ?? c)];
+            columns = [.. columns.Select(c => snapshot.Columns.FirstOrDefault(k => NameScope.Same(k.Name, c))?.Name ?? c)];
             foreach (var column in columns)
             {
                 DatasetPseudonyms.Check(column, dataset, snapshot.Columns);
@@ -107,6 +109,4 @@ public sealed class PseudonymRewriter(
     internal PseudonymCopies Copies => new(store, keys, tables, listing, footers, time);
 
     private async Task<DeltaSnapshot?> FindTableAsync(string dataset, CancellationToken ct) => await tables.FindAsync(dataset, ct) is { Files.Count: > 0 } table ? table : null;
-
-    private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 }

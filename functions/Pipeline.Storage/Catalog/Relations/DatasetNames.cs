@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 
 namespace Pipeline.Storage;
@@ -144,7 +143,7 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
         }
     }
 
-    private static string Hash(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))[..16];
+    private static string Hash(string name) => HexDigest.Of(name, 16);
 }
 
 /// <summary>A name may mean several datasets, whose names differ only by case.</summary>

@@ -46,9 +46,6 @@ internal sealed class StatementSnapshot(DatasetCatalog statement)
             committed.ForEach(table => _relations.Evict(table.Dataset));
         }
 
-        throw new StorageException("The statement's tables change too often to be read at one moment. Run it again.")
-        {
-            Code = ErrorCodes.WriteConflict,
-        };
+        throw StorageException.WriteConflict("The statement's tables change too often to be read at one moment. Run it again.");
     }
 }

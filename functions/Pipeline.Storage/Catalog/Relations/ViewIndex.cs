@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace Pipeline.Storage;
 
 /// <summary>Marks which names are tables and which are views, so that finding all views opens no table.</summary>
@@ -70,5 +67,5 @@ internal sealed class ViewIndex(IObjectStore store)
     private static string ViewMarker(string name) => $"view-{Hash(name)}";
 
     // Names that differ only by case need markers of their own on every file system.
-    private static string Hash(string name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)), 0, 16);
+    private static string Hash(string name) => HexDigest.Of(name, 32);
 }

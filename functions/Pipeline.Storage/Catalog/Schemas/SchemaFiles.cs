@@ -64,17 +64,8 @@ internal sealed class SchemaFiles(IObjectStore store)
     }
 
     /// <summary>Creates a schema, unless it exists.</summary>
-    public async Task CreateAsync(string name, string? owner, CancellationToken ct)
-    {
-        try
-        {
-            await WriteAsync(new StoredSchema(name) { Owner = owner }, WriteCondition.IfAbsent, ct);
-        }
-        catch (ConditionFailedException)
-        {
-            // An earlier attempt has created it.
-        }
-    }
+    public Task CreateAsync(string name, string? owner, CancellationToken ct) =>
+        TryWriteAsync(new StoredSchema(name) { Owner = owner }, etag: null, ct);
 
     /// <summary>Changes a schema. After a write conflict, the change is made again.</summary>
     /// <exception cref="StorageException">There is no such schema.</exception>
@@ -86,24 +77,14 @@ internal sealed class SchemaFiles(IObjectStore store)
                 : await store.FindJsonAsync<StoredSchema>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct);
             if (stored is null && !SchemaNames.IsPublic(name))
                 throw new StorageException($"There is no schema '{name}'.") { Code = ErrorCodes.UnknownSchema };
-            try
-            {
-                var condition = stored is { ETag: var etag } ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
-                await WriteAsync(change(stored?.Value ?? new StoredSchema(SchemaNames.Public)), condition, ct);
-                return;
-            }
-            catch (ConditionFailedException)
-            {
-                // Another change has come first.
-            }
+            if (await TryWriteAsync(change(stored?.Value ?? new StoredSchema(SchemaNames.Public)), stored?.ETag, ct) is not null) return;
         }
     }
 
-    public Task WriteAsync(StoredSchema schema, WriteCondition condition, CancellationToken ct) => store.WriteAsync(
-        DatasetFolders.Container, PathOf(schema.Name),
-        new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(schema, JsonSerializerOptions.Web)), condition, ct);
-
     public Task DeleteAsync(string name, CancellationToken ct) => store.DeleteAsync(DatasetFolders.Container, PathOf(name), ct);
+
+    private Task<ObjectInfo?> TryWriteAsync(StoredSchema schema, string? etag, CancellationToken ct) =>
+        store.TryWriteJsonAsync(DatasetFolders.Container, PathOf(schema.Name), schema, WriteCondition.IfUnchanged(etag), ct);
 
     private static string PathOf(string name) => Prefix + name.ToLowerInvariant();
 }

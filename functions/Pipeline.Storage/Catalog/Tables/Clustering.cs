@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using Pipeline.Sql;
 
@@ -50,31 +48,21 @@ internal static class Clustering
     public static string TagOf(IReadOnlyList<string> names, string path) => $"{Hash(string.Join('\0', names))}/{Hash(path)}";
 
     /// <summary>Marks a file as written by a sort.</summary>
-    public static DeltaAdd Mark(DeltaAdd file, string tag) =>
-        file with { Tags = new Dictionary<string, string?>(file.Tags ?? new Dictionary<string, string?>()) { [SortTag] = tag } };
+    public static DeltaAdd Mark(DeltaAdd file, string tag) => file.Tagged(SortTag, tag);
 
     /// <summary>Gives a file the mark of the one that it replaces, whose range of keys it has.</summary>
     public static DeltaAdd Like(DeltaAdd file, DeltaAdd source) =>
         source.Tags?.GetValueOrDefault(SortTag) is { } tag ? Mark(file, tag) : file;
 
-    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 6));
+    private static string Hash(string text) => HexDigest.Of(text, 12);
 
     // As the table spells them.
     private static List<string> Valid(IReadOnlyList<string> names, IReadOnlyList<DeltaColumn> columns, IReadOnlyList<string> partitions) =>
         Obstacle(names, columns, partitions) is not null ? []
             : [.. names.Select(name => columns.First(column => NameScope.Same(column.Name, name)).Name)];
 
-    private static List<string> Read(IReadOnlyDictionary<string, string?> settings)
-    {
-        try
-        {
-            return [.. JsonSerializer.Deserialize<List<string?>>(settings.GetValueOrDefault(Setting) ?? "[]")?.OfType<string>() ?? []];
-        }
-        catch (JsonException)
-        {
-            return []; // Another engine has set the property to something else.
-        }
-    }
+    private static List<string> Read(IReadOnlyDictionary<string, string?> settings) =>
+        [.. ForeignJson.TryParse<List<string?>>(settings.GetValueOrDefault(Setting), null)?.OfType<string>() ?? []];
 
     private static string? Obstacle(IReadOnlyList<string> names, IReadOnlyList<DeltaColumn> columns, IReadOnlyList<string> partitions)
     {

@@ -29,7 +29,7 @@ internal static class ColumnMapping
 
     /// <summary>Whether a table has it only because Pipeline 1.0 enabled it.</summary>
     public static bool IsDroppable(DeltaSnapshot? table) => table is { Protocol: { MinReaderVersion: 2, MinWriterVersion: 5 } }
-        && table.Metadata.Configuration.ContainsKey(DeltaMetadata.OfPipeline)
+        && table.IsOfPipeline
         && table.Metadata.Configuration.Keys.Where(key => key.StartsWith("delta.", StringComparison.Ordinal)).Order()
             .SequenceEqual([MaxId, Mode])
         && table.Columns.All(column => DeltaSchema.Source(column) is null);

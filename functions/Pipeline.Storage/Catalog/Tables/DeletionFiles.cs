@@ -40,5 +40,5 @@ internal sealed class DeletionFiles(NameState.Deleting deleting, Func<ObjectInfo
         !DatasetFolders.IsHiddenFile(path) && !DatasetFolders.IsTableFile(path) && !_logged.Contains(path);
 
     private HashSet<string> WithOrigins(IEnumerable<string> paths) =>
-        [.. paths.SelectMany(path => new[] { path, FileOrigin.ListOf(_dataset, path) })];
+        [.. paths.SelectMany(path => new[] { path, DatasetFolders.OriginsOf(_dataset, path) })];
 }

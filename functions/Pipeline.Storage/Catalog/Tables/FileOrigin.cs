@@ -13,7 +13,6 @@ internal static class FileOrigin
     private const string Writer = "pipeline.writer";
     private const string From = "pipeline.from";
     private const string To = "pipeline.to";
-    private const string Folder = DatasetFolders.Origins;
 
     /// <summary>The writer of a file; null where none looks after it.</summary>
     public static string? WriterOf(DeltaAdd file) => file.Tags?.GetValueOrDefault(Writer);
@@ -32,7 +31,8 @@ internal static class FileOrigin
     public static async Task<DeltaAdd> TagAsync<T>(
         IObjectStore store, string dataset, DeltaAdd file, string writer, long from, long to, IReadOnlyList<T> parts, CancellationToken ct)
     {
-        await store.WriteAsync(DatasetFolders.Container, ListOf(dataset, DeltaPath.ToObject(dataset, file.Path)), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(parts)), WriteCondition.None, ct);
+        var path = DatasetFolders.OriginsOf(dataset, DeltaPath.ToObject(dataset, file.Path));
+        await store.WriteJsonAsync(DatasetFolders.Container, path, parts, null, ct);
         return Tagged(file, writer, from, to);
     }
 
@@ -43,7 +43,7 @@ internal static class FileOrigin
     /// <summary>The parts of a file that has a writer.</summary>
     public static async Task<IReadOnlyList<T>> ReadAsync<T>(IObjectStore store, string dataset, DeltaAdd file, CancellationToken ct)
     {
-        var path = ListOf(dataset, DeltaPath.ToObject(dataset, file.Path));
+        var path = DatasetFolders.OriginsOf(dataset, DeltaPath.ToObject(dataset, file.Path));
         return await store.FindJsonAsync<List<T>>(DatasetFolders.Container, path, null, ct) is var (parts, _)
             ? parts
             : throw new StorageException(

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using System.Text;
 using BitFaster.Caching;
 using BitFaster.Caching.Lru;
@@ -60,8 +59,7 @@ internal static class PartitionFolders
         else yield return $"{KeyOf(column)}=NULL";
     }
 
-    private static string Hashed(string column, string? value) =>
-        $"{KeyOf(column)}={Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value ?? "")))[..HashDigits]}";
+    private static string Hashed(string column, string? value) => $"{KeyOf(column)}={HexDigest.Of(value ?? "", HashDigits)}";
 
     private static string KeyOf(string column) => ObjectName.IsSegment($"{column}=") ? column : HivePartition.Format("", column)[1..];
 }

@@ -32,11 +32,11 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
     private readonly IObjectStore _store = datasets.Store;
 
     // No user has rights on the bin.
-    private readonly DatasetCatalog _ofApp = datasets.OfApp();
+    private readonly DatasetCatalog _asApp = datasets.OfApp();
 
     public TimeSpan Retention => datasets.Listing.Upkeep.Retention;
 
-    private TableDeletion Deletion => new(_ofApp.Store, _ofApp.Listing, time);
+    private TableDeletion Deletion => new(_asApp.Store, _asApp.Listing, time);
 
     /// <summary>What UNDROP would not bring back of a table, as a sentence; null for nothing.</summary>
     public async Task<string?> FindLossAsync(DeltaSnapshot table, CancellationToken ct)
@@ -70,7 +70,7 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
         if (relation.Table is not { } table) return (null, [$"UNDROP cannot bring back '{name}', because it has no readable log."]);
         string[] warnings = await FindLossAsync(table, ct) is { } loss ? [loss] : [];
         if (!TableCopy.IsPossible(table)) return (null, warnings);
-        var version = VersionOf(table.Metadata.Id, table.Version, statement);
+        var version = $"{table.Metadata.Id}/{table.Version}{statement}";
         var copy = await AddEntryAsync(name, version, TableRules.CreatorOf(table), false, ct);
         try
         {
@@ -140,8 +140,6 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
             }
         }, ct);
 
-    private static string VersionOf(string tableId, long version, string? statement) => $"{tableId}/{version}{statement}";
-
     private static bool HasRoomFor(string name) => ObjectName.IsSegment(DroppedNames.Of(name, ""));
 
     private static string EntryOf(string dataset) => $"{dataset}/_dropped.json";
@@ -169,8 +167,7 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
         {
             Grantees = await datasets.Access.GranteesOfAsync(name, ct),
         };
-        using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(entry, JsonSerializerOptions.Web));
-        await new AppStore(_store, FlowOf(name, dataset)).WriteAsync(Container, EntryOf(dataset), json, WriteCondition.None, ct);
+        await new AppStore(_store, FlowOf(name, dataset)).WriteJsonAsync(Container, EntryOf(dataset), entry, JsonSerializerOptions.Web, ct);
         return dataset;
     }
 
@@ -208,7 +205,7 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
     private async Task DeleteAsync(string dataset, CancellationToken ct)
     {
         CommitResult result;
-        do result = await Deletion.TryDeleteAsync(dataset, (await _ofApp.Log.FindStateAsync(dataset, ct)).Last, DeletionScope.Folder, ct);
+        do result = await Deletion.TryDeleteAsync(dataset, (await _asApp.Log.FindStateAsync(dataset, ct)).Last, DeletionScope.Folder, ct);
         while (result is CommitResult.Conflicted);
         // No log has the files of a copy that was interrupted.
         var rest = await _store.ListAsync(Container, $"{dataset}/", ct).Where(one => DatasetFolders.IsTableFile(one.Path)).ToListAsync(ct);

@@ -84,7 +84,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         if (state is NameState.Marked marked && marked.Mark.Statement == statement) return false;
         var start = await DeltaLogListing.StartAsync(store, dataset, ct);
         if (start == 0) return state is NameState.InUse;
-        var lastMark = await _log.ReadActionsAsync(dataset, DeltaPath.Commit(dataset, start - 1), ct);
+        var lastMark = await _log.Store.ReadActionsAsync(dataset, DeltaPath.Commit(dataset, start - 1), ct);
         return lastMark?.Exists(action => DeletionMark.Of(action.MetaData)?.Statement == statement) != true;
     }
 
@@ -142,12 +142,8 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         if (record is null or { State: TransactionState.Aborted }) return;
         var isIdle = record.State != TransactionState.Committed && IsSilent(reserved.Version) && !_log.Transactions.IsActive(record);
         if (isIdle && await _log.Transactions.TryWriteAsync(record with { State = TransactionState.Aborted }, ct) is not null) return;
-        throw new StorageException($"Write conflict: an open transaction has created or changed '{reserved.Version.Dataset}'. "
-            + "Retry when it has ended, or has been idle for a minute.")
-        {
-            Code = ErrorCodes.WriteConflict,
-            MayHeal = true,
-        };
+        throw StorageException.WriteConflict($"Write conflict: an open transaction has created or changed '{reserved.Version.Dataset}'. "
+            + "Retry when it has ended, or has been idle for a minute.", mayHeal: true);
     }
 
     // Returns the latest mark, which is null if another writer has taken over, and the tombstones of the pinned files.

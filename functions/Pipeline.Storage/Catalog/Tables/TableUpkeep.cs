@@ -48,8 +48,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         if (!TableRules.IsMaintained(table)) return 0;
         var retained = retention.ForFilesOf(table);
         var before = (time.GetUtcNow() - (grace > retained ? grace : retained)).ToUnixTimeMilliseconds();
-        var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
-        var expired = table.Removed.Values.Where(r => (r.DeletionTimestamp ?? 0) < before && !live.Contains(r.Path)).ToList();
+        var expired = table.Departed().Where(file => (file.DeletionTimestamp ?? 0) < before).ToList();
         var pinned = expired.Count > 0 ? await CopyPins.Of(store).PinnedInAsync(table.Dataset, ct) : [];
         expired.RemoveAll(file => pinned.Contains(DeltaPath.ToObject(table.Dataset, file.Path)));
         foreach (var file in expired.ToList())
@@ -65,7 +64,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
 
             await store.DeleteAsync(DatasetFolders.Container, path, ct);
             if (file.Tags is not null)
-                await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, path), ct);
+                await store.DeleteAsync(DatasetFolders.Container, DatasetFolders.OriginsOf(table.Dataset, path), ct);
         }
 
         if (expired.Count > 0 && await WriteAsync(table, table.Removed.Values.Except(expired), ct))
@@ -87,8 +86,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         foreach (var file in await CopyPins.Of(store).ListOwnAsync(table.Dataset, table, ct))
         {
             if (known.Contains(file.Path) || !IsAbandoned(file)) continue;
-            await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
-            await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, file.Path), ct);
+            await DeltaFiles.DeleteAsync(store, table.Dataset, file.Path, ct);
             removed++;
         }
 
@@ -129,8 +127,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     /// <summary>Removes all earlier versions of a table at once, with what their log tells of values. Who just reads one of them fails.</summary>
     public async Task ForgetPastAsync(DeltaSnapshot table, CancellationToken ct)
     {
-        var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
-        var gone = table.Removed.Keys.Select(k => k.Path).Where(p => !live.Contains(p)).ToHashSet(StringComparer.Ordinal);
+        var gone = table.Departed().Select(file => file.Path).ToHashSet();
         await log.Copies.EraseAsync(table.Dataset, gone, ct);
         await EraseHistoryAsync(table, gone, ct);
     }

@@ -13,9 +13,7 @@ internal static class TableReplacement
     /// <summary>The actions that create a table, changed so that they continue the log of a committed one.</summary>
     public static List<DeltaAction> Continue(DeltaSnapshot old, IReadOnlyList<DeltaAction> actions, RenameOrigin? origin)
     {
-        var state = new DeltaState();
-        foreach (var action in actions) state.Apply(action);
-        var created = new DeltaSnapshot(old.Dataset, old.Version, old.CommittedAt, state);
+        var created = new DeltaSnapshot(old.Dataset, old.Version, old.CommittedAt, DeltaState.After(null, actions));
         var own = TableLineage.Of(created.Metadata);
         var lineage = TableLineage.Of(old.Metadata).WithOnly(own.Sources.Select(source => source.InAnotherTable()), old.Version + 1);
         if (origin != new RenameOrigin(old.Dataset, IsCommitted: true))

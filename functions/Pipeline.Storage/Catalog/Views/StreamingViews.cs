@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using Pipeline.Sql;
 
@@ -17,15 +15,8 @@ internal static class StreamingViews
     public static ViewDefinition? Of(DeltaSnapshot? table)
     {
         if (table?.Metadata.Configuration.GetValueOrDefault(Setting) is not { } json) return null;
-        try
-        {
-            var view = JsonSerializer.Deserialize<ViewDefinition>(json, StoredJson.Options);
-            return view is { Stream.Kind: StreamPartKind.View, Tables: not null } ? view : throw new JsonException();
-        }
-        catch (JsonException)
-        {
-            throw new DeltaException(table.Dataset, $"its property {Setting} is not valid", "Restore its log from a backup.");
-        }
+        return ForeignJson.TryParse<ViewDefinition>(json, StoredJson.Options) is { Stream.Kind: StreamPartKind.View, Tables: not null } view
+            ? view : throw new DeltaException(table.Dataset, $"its property {Setting} is not valid", "Restore its log from a backup.");
     }
 
     public static string ToJson(ViewDefinition view) => JsonSerializer.Serialize(view, StoredJson.Options);
@@ -43,7 +34,7 @@ internal static class StreamingViews
     {
         var valid = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) || c == '_' ? c : '-')).TrimStart('-', '_');
         if (valid == name && name.Length <= MaxStreamName) return name;
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))[..HashLength];
+        var hash = HexDigest.Of(name, HashLength);
         return $"{valid[..Math.Min(valid.Length, MaxStreamName - HashLength - 1)]}-{hash}".TrimStart('-');
     }
 

@@ -7,18 +7,8 @@ namespace Pipeline.Storage;
 internal static class ViewFiles
 {
     /// <summary>The view of a name; null if there is none.</summary>
-    public static async Task<ViewDefinition?> FindAsync(IObjectStore store, string name, CancellationToken ct)
-    {
-        try
-        {
-            return await store.ReadJsonAsync<ViewDefinition>(DatasetFolders.Container, DatasetFolders.ViewOf(name),
-                JsonSerializerOptions.Web, ct);
-        }
-        catch (ObjectNotFoundException)
-        {
-            return null;
-        }
-    }
+    public static Task<ViewDefinition?> FindAsync(IObjectStore store, string name, CancellationToken ct) =>
+        store.TryReadJsonAsync<ViewDefinition>(DatasetFolders.Container, DatasetFolders.ViewOf(name), ct);
 
     /// <summary>Creates a view, or replaces it. Returns false if another one is in the way.</summary>
     public static async Task<bool> TryWriteAsync(IObjectStore store, string name, ViewDefinition view, bool replaces, CancellationToken ct)
@@ -51,16 +41,8 @@ internal static class ViewFiles
         var path = DatasetFolders.ViewOf(name);
         while (await store.FindJsonAsync<ViewDefinition>(DatasetFolders.Container, path, JsonSerializerOptions.Web, ct) is var (view, etag))
         {
-            try
-            {
-                var json = JsonSerializer.SerializeToUtf8Bytes(change(view), JsonSerializerOptions.Web);
-                await store.WriteAsync(DatasetFolders.Container, path, new MemoryStream(json), WriteCondition.IfMatch(etag), ct);
+            if (await store.TryWriteJsonAsync(DatasetFolders.Container, path, change(view), WriteCondition.IfMatch(etag), ct) is not null)
                 return true;
-            }
-            catch (ConditionFailedException)
-            {
-                // Another writer has come first.
-            }
         }
 
         return false;

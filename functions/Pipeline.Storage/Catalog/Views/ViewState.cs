@@ -49,17 +49,8 @@ internal sealed record ViewState(string Query, IReadOnlyList<ViewSource> Sources
     public static ViewState? Of(DeltaSnapshot? table)
     {
         if (table?.Metadata.Configuration.GetValueOrDefault(Setting) is not { } json) return null;
-        try
-        {
-            if (JsonSerializer.Deserialize<ViewState>(json, JsonSerializerOptions.Web) is { Query: not null, Sources: not null } state)
-                return state;
-        }
-        catch (JsonException)
-        {
-            // Reported below.
-        }
-
-        throw new DeltaException(table.Dataset, $"its property {Setting} is damaged", "Delete the view, and create it again.");
+        return ForeignJson.TryParse<ViewState>(json, JsonSerializerOptions.Web) is { Query: not null, Sources: not null } state ? state
+            : throw new DeltaException(table.Dataset, $"its property {Setting} is damaged", "Delete the view, and create it again.");
     }
 
     public string ToJson() => JsonSerializer.Serialize(this, JsonSerializerOptions.Web);

@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace Pipeline.Storage;
 
 /// <summary>
@@ -15,8 +12,8 @@ internal sealed record IdempotencyKey(string Dataset, string Id, long FirstEntry
     public const int DigestLength = 8;
 
     /// <summary>What an emptied entry keeps of an id. The id of a rename's transaction begins with the digest of its job.</summary>
-    public static string DigestOf(string id) => TransactionId.IsValid(id) || IsDigest(id)
-        ? id[..DigestLength] : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)))[..DigestLength];
+    public static string DigestOf(string id) =>
+        TransactionId.IsValid(id) || IsDigest(id) ? id[..DigestLength] : HexDigest.Of(id, DigestLength);
 
     /// <summary>Whether the commit is in a table that has lost the name since.</summary>
     public async Task<bool> IsInFormerTableAsync(IObjectStore store, DeltaLog log, CancellationToken ct)

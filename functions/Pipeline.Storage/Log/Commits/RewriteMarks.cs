@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace Pipeline.Storage;
 
 /// <summary>The tags by which a data file says that its rows are not new.</summary>
@@ -13,18 +10,21 @@ internal static class RewriteMarks
     private const string Restates = "pipeline.restates";
 
     /// <summary>Marks a file as holding the remaining rows of another.</summary>
-    public static DeltaAdd AsRewrite(DeltaAdd file, DeltaAdd source) => Tagged(file, RewriteOf, IdOf(source.Path));
+    public static DeltaAdd AsRewrite(DeltaAdd file, DeltaAdd source) => file.Tagged(RewriteOf, IdOf(source.Path));
 
     /// <summary>Marks a file whose rows may be those that it replaces.</summary>
-    public static DeltaAdd AsRestatement(DeltaAdd file) => Tagged(file, Restates, "true");
+    public static DeltaAdd AsRestatement(DeltaAdd file) => file.Tagged(Restates, "true");
 
     /// <summary>A file without either mark.</summary>
     public static DeltaAdd AsNew(DeltaAdd file) =>
         file with { Tags = file.Tags?.Where(tag => tag.Key is not (RewriteOf or Restates)).ToDictionary() };
 
     /// <summary>Gives a copy the mark of its original.</summary>
-    public static DeltaAdd Like(DeltaAdd copy, DeltaAdd original) =>
-        SourceOf(original) is { } id ? Tagged(copy, RewriteOf, id) : IsRestatement(original) ? AsRestatement(copy) : copy;
+    public static DeltaAdd Like(DeltaAdd copy, DeltaAdd original)
+    {
+        if (SourceOf(original) is { } id) return copy.Tagged(RewriteOf, id);
+        return IsRestatement(original) ? AsRestatement(copy) : copy;
+    }
 
     /// <summary>Gives a file the mark of its source, if that is among some files that readers never see, by their ids.</summary>
     public static DeltaAdd SkipIntermediate(DeltaAdd file, IReadOnlyDictionary<string, DeltaAdd> unseen)
@@ -38,7 +38,7 @@ internal static class RewriteMarks
     {
         var moved = commit.Select(action => action.Remove?.Path).OfType<string>().Distinct().ToDictionary(IdOf, newPathOf);
         return commit.Select(action => action.Add is { } file && moved.TryGetValue(SourceOf(file) ?? "", out var path)
-            ? action with { Add = Tagged(file, RewriteOf, IdOf(path)) } : action);
+            ? action with { Add = file.Tagged(RewriteOf, IdOf(path)) } : action);
     }
 
     /// <summary>The id of the file whose remaining rows a file holds; null for none.</summary>
@@ -47,8 +47,5 @@ internal static class RewriteMarks
     public static bool IsRestatement(DeltaAdd file) => file.Tags?.ContainsKey(Restates) == true;
 
     /// <summary>Identifies a file in a mark. It is a hash, because a path may contain a value that is erased later.</summary>
-    public static string IdOf(string path) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 12));
-
-    private static DeltaAdd Tagged(DeltaAdd file, string tag, string value) =>
-        file with { Tags = new Dictionary<string, string?>(file.Tags ?? new Dictionary<string, string?>()) { [tag] = value } };
+    public static string IdOf(string path) => HexDigest.Of(path, 24);
 }

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Pipeline.Storage;
 
 /// <summary>The <c>_SUCCESS</c> markers that other writers have put into a dataset's folders.</summary>
@@ -19,15 +17,11 @@ internal sealed class SuccessMarkers
     /// <summary>Writes Pipeline's own marker, which starts the dataset's subscribers.</summary>
     public static async Task WriteAsync(IObjectStore store, string dataset, CancellationToken ct)
     {
-        var path = PathOf(dataset);
-        if (await store.FindAsync(DatasetFolders.Container, path, ct) is { } earlier && !IsOwn(earlier))
-        {
-            using var time = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(earlier.LastModified));
-            await store.WriteAsync(DatasetFolders.Container, SavedPath(dataset), time, WriteCondition.None, ct);
-        }
+        if (await FindAsync(store, dataset, ct) is { } earlier && !IsOwn(earlier))
+            await store.WriteJsonAsync(DatasetFolders.Container, SavedPath(dataset), earlier.LastModified, null, ct);
 
         using var content = new MemoryStream(s_ownContent, writable: false);
-        await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
+        await store.WriteAsync(DatasetFolders.Container, PathOf(dataset), content, WriteCondition.None, ct);
     }
 
     /// <summary>Looks the marker up, so that a writer need not do that after its commit.</summary>
@@ -37,22 +31,10 @@ internal sealed class SuccessMarkers
     /// <summary>Writes Pipeline's marker in one request, if the folder still has the one that was found.</summary>
     public static async Task ReplaceAsync(IObjectStore store, string dataset, ObjectInfo? found, CancellationToken ct)
     {
-        try
-        {
-            if (found is null || IsOwn(found))
-            {
-                using var content = new MemoryStream(s_ownContent, writable: false);
-                var condition = found is null ? WriteCondition.IfAbsent : WriteCondition.IfMatch(found.ETag);
-                await store.WriteAsync(DatasetFolders.Container, PathOf(dataset), content, condition, ct);
-                return;
-            }
-        }
-        catch (ConditionFailedException)
-        {
-            // Another writer's marker has come.
-        }
-
-        await WriteAsync(store, dataset, ct);
+        var condition = WriteCondition.IfUnchanged(found?.ETag);
+        var isReplaced = (found is null || IsOwn(found))
+            && await store.TryWriteAsync(DatasetFolders.Container, PathOf(dataset), s_ownContent, condition, ct) is not null;
+        if (!isReplaced) await WriteAsync(store, dataset, ct);
     }
 
     /// <summary>Finds the markers in the listing of a dataset's folder.</summary>

@@ -16,7 +16,7 @@ internal sealed class CopyPins(IObjectStore store)
     /// <summary>The objects as they are stored, without the copies that are deferred.</summary>
     public IObjectStore Store => store;
 
-    public static CopyPins Of(IObjectStore store) => DeferredCopyStore.Of(store)?.Pins ?? new CopyPins(store);
+    public static CopyPins Of(IObjectStore store) => store.Layer<DeferredCopyStore>()?.Pins ?? new CopyPins(store);
 
     /// <summary>Pins the originals of a table's files.</summary>
     public async Task AddAsync(string target, IEnumerable<(string Copy, string Original)> files, CancellationToken ct)
@@ -26,8 +26,8 @@ internal sealed class CopyPins(IObjectStore store)
             var paths = source.DistinctBy(file => file.Copy).ToDictionary(file => Below(file.Copy), file => Below(file.Original));
             var pin = JsonSerializer.SerializeToUtf8Bytes(new CopyPin(source.Key, target, paths), JsonSerializerOptions.Web);
             var link = new CopyLink(source.Key, target, CopyLink.IdOf(pin));
-            await WriteAsync(link.Path(), JsonSerializer.SerializeToUtf8Bytes(link, JsonSerializerOptions.Web), ct);
-            await WriteAsync(link.PinPath(), pin, ct);
+            await store.WriteJsonAsync(Container, link.Path(), link, JsonSerializerOptions.Web, ct);
+            await store.WriteAsync(Container, link.PinPath(), new MemoryStream(pin), WriteCondition.None, ct);
             // The table may have been deleted meanwhile, and nobody would find the pin.
             if (!await ExistsAsync(link, ct)) await store.DeleteAsync(Container, link.PinPath(), ct);
         }
@@ -40,7 +40,8 @@ internal sealed class CopyPins(IObjectStore store)
     public async Task<List<CopyLink>> ListLinksAsync(string prefix, DateTimeOffset before, CancellationToken ct)
     {
         var listed = await store.ListAsync(Container, prefix, ct).Where(file => file.LastModified < before).ToListAsync(ct);
-        return [.. (await Concurrent.SelectAsync(listed, file => ReadAsync<CopyLink>(file.Path, ct), ct)).OfType<CopyLink>()];
+        var links = await Concurrent.SelectAsync(listed, file => store.TryReadJsonAsync<CopyLink>(Container, file.Path, ct), ct);
+        return [.. links.OfType<CopyLink>()];
     }
 
     public Task<List<CopyLink>> LinksOfAsync(string target, CancellationToken ct) =>
@@ -50,7 +51,7 @@ internal sealed class CopyPins(IObjectStore store)
     public async Task<CopyPin?> FindAsync(string path, CancellationToken ct)
     {
         if (_cached.TryGet(path, out var cached)) return cached;
-        if (await ReadAsync<CopyPin>(path, ct) is not { } pin) return null;
+        if (await store.TryReadJsonAsync<CopyPin>(Container, path, ct) is not { } pin) return null;
         return _cached.GetOrAdd(path, _ => pin with { Source = path.Split('/')[0] });
     }
 
@@ -114,22 +115,4 @@ internal sealed class CopyPins(IObjectStore store)
     }
 
     private static string Below(string path) => path.Split('/', 2)[1];
-
-    private async Task<T?> ReadAsync<T>(string path, CancellationToken ct) where T : class
-    {
-        try
-        {
-            return await store.ReadJsonAsync<T>(Container, path, JsonSerializerOptions.Web, ct);
-        }
-        catch (ObjectNotFoundException)
-        {
-            return null;
-        }
-    }
-
-    private async Task WriteAsync(string path, byte[] json, CancellationToken ct)
-    {
-        using var content = new MemoryStream(json);
-        await store.WriteAsync(Container, path, content, WriteCondition.None, ct);
-    }
 }

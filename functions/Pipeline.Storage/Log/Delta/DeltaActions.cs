@@ -179,6 +179,10 @@ internal sealed record DeltaAdd
 
     public DeletionVector? DeletionVector { get; init; }
 
+    /// <summary>The file with one more tag.</summary>
+    public DeltaAdd Tagged(string tag, string value) =>
+        this with { Tags = new Dictionary<string, string?>(Tags ?? ReadOnlyDictionary<string, string?>.Empty) { [tag] = value } };
+
     /// <summary>The file's footer, while the file is being added. It is not part of the log.</summary>
     [JsonIgnore]
     public ParquetFooter? Footer { get; init; }

@@ -17,7 +17,10 @@ internal static class DeltaCheckpoint
     {
         var sidecars = new List<string>();
         foreach (var file in files.Where(f => f.Path.EndsWith(".json", StringComparison.Ordinal)))
-            DeltaLog.ReadLines(dataset, file.Path, await store.ReadAllAsync(DatasetFolders.Container, file.Path, ct), action => Apply(action, state, sidecars));
+        {
+            var lines = await store.ReadAllAsync(DatasetFolders.Container, file.Path, ct);
+            DeltaLines.Parse(dataset, file.Path, lines).ForEach(action => Apply(action, state, sidecars));
+        }
         await ReadParquetAsync(store, dataset, [.. files.Select(f => f.Path).Where(p => !p.EndsWith(".json", StringComparison.Ordinal))], state, sidecars, ct);
         await ReadParquetAsync(store, dataset, [.. sidecars.Select(s => $"{dataset}/{DeltaPath.Log}/_sidecars/{s[(s.LastIndexOf('/') + 1)..]}")], state, [], ct);
     }
@@ -166,12 +169,6 @@ internal static class DeltaCheckpoint
         return rows;
     };
 
-    private static async Task<string> CopyAsync(IObjectStore store, string path, TaskFolder folder, CancellationToken ct)
-    {
-        var local = folder.File($"{Guid.NewGuid():N}.parquet");
-        await using var from = await store.OpenReadAsync(DatasetFolders.Container, path, ct);
-        await using var to = File.Create(local);
-        await from.CopyToAsync(to, ct);
-        return local;
-    }
+    private static async Task<string> CopyAsync(IObjectStore store, string path, TaskFolder folder, CancellationToken ct) =>
+        await store.DownloadAsync(DatasetFolders.Container, path, folder.File($"{Guid.NewGuid():N}.parquet"), ct);
 }

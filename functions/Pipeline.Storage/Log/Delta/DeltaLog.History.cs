@@ -62,20 +62,11 @@ internal sealed partial class DeltaLog
         if (await FindTransactionAsync(ct) is { } record
             && await new StagedLog(this, record).ReadCommitAsync(table.Dataset, version, ct) is { } staged)
             return staged;
-        return await ReadActionsAsync(table.Dataset, table.Layout.CommitOf(table.Dataset, version), ct);
-    }
-
-    /// <summary>The actions of an entry; null if there is none at that path.</summary>
-    public async Task<List<DeltaAction>?> ReadActionsAsync(string dataset, string path, CancellationToken ct)
-    {
-        var actions = new List<DeltaAction>();
-        if (await Store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
-        ReadLines(dataset, path, lines, actions.Add);
-        return actions;
+        return await Store.ReadActionsAsync(table.Dataset, table.Layout.CommitOf(table.Dataset, version), ct);
     }
 
     private async Task<bool> IsErasedAsync(DeltaLogFile commit, CancellationToken ct) =>
-        (await ReadActionsAsync("", commit.Path, ct))?.Exists(action => action.IsErased) != false;
+        (await Store.ReadActionsAsync("", commit.Path, ct))?.Exists(action => action.IsErased) != false;
 
     // Versions are in the order of their times.
     private async Task<long> VersionAtAsync(DeltaSnapshot latest, long first, DateTimeOffset at, CancellationToken ct)
@@ -96,7 +87,7 @@ internal sealed partial class DeltaLog
     {
         var path = table.Layout.CommitOf(table.Dataset, version);
         // The first version that a cleaned log has may be a checkpoint alone.
-        if (await ReadActionsAsync(table.Dataset, path, ct) is not { } actions) return DateTimeOffset.MinValue;
+        if (await Store.ReadActionsAsync(table.Dataset, path, ct) is not { } actions) return DateTimeOffset.MinValue;
         return TimeOf(actions) ?? (await Store.FindAsync(DatasetFolders.Container, path, ct))?.LastModified ?? DateTimeOffset.MinValue;
     }
 
@@ -107,7 +98,7 @@ internal sealed partial class DeltaLog
         var log = await ListAsync(table, ct);
         foreach (var (file, info) in log.Where(f => !f.File.IsCheckpoint).Reverse())
         {
-            if (await ReadActionsAsync(table.Dataset, file.Path, ct) is not { } actions) yield break; // Cleaned up meanwhile.
+            if (await Store.ReadActionsAsync(table.Dataset, file.Path, ct) is not { } actions) yield break; // Cleaned up meanwhile.
             // Only the version that a checkpoint has can still be read.
             if (actions.Exists(a => a.IsErased) && !log.Any(f => f.File.IsCheckpoint && f.File.Version == file.Version)) yield break;
             yield return (file.Version, TimeOf(actions) ?? info.LastModified, actions);
@@ -122,11 +113,11 @@ internal sealed partial class DeltaLog
         var log = await ListAsync(latest, ct);
         foreach (var (file, _) in log.Where(f => !f.File.IsCheckpoint))
         {
-            ReadLines(latest.Dataset, file.Path, await Store.TryReadAllAsync(DatasetFolders.Container, file.Path, ct), action =>
+            foreach (var action in await Store.ReadActionsAsync(latest.Dataset, file.Path, ct) ?? [])
             {
                 if (action.Add is { } add) files.Add(add);
                 if (action.Remove is { } remove) files.Add(new DeltaAdd { Path = remove.Path, PartitionValues = remove.PartitionValues });
-            });
+            }
         }
 
         foreach (var checkpoint in log.Where(f => f.File.IsCheckpoint).GroupBy(f => f.File.Version))

@@ -156,26 +156,6 @@ internal sealed partial class DeltaLog : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Cache.Dispose();
 
-    /// <summary>Reads the actions of a commit, or of a checkpoint in JSON.</summary>
-    internal static void ReadLines(string dataset, string path, ReadOnlySpan<byte> lines, Action<DeltaAction> each)
-    {
-        for (var number = 1; !lines.IsEmpty; number++)
-        {
-            var end = lines.IndexOf((byte)'\n');
-            var line = end < 0 ? lines : lines[..end];
-            lines = end < 0 ? default : lines[(end + 1)..];
-            if (line.Trim("\r \t"u8).IsEmpty) continue;
-            try
-            {
-                each(DeltaAction.Parse(line));
-            }
-            catch (JsonException e)
-            {
-                throw DeltaException.Damaged(dataset, path, $"line {number} is not a valid action ({e.Message.TrimEnd('.')})", e);
-            }
-        }
-    }
-
     public static DateTimeOffset? TimeOf(IEnumerable<DeltaAction> actions) =>
         actions.Select(a => a.CommitInfo?.Timestamp).FirstOrDefault(t => t is not null) is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null;
 

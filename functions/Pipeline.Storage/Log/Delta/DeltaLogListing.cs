@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text;
 
 namespace Pipeline.Storage;
 
@@ -39,26 +39,15 @@ internal static class DeltaLogListing
     }
 
     /// <summary>The version in <c>_last_checkpoint</c>; null if that is missing or corrupt. The checkpoint may not exist.</summary>
-    public static async Task<long?> HintAsync(IObjectStore store, string dataset, CancellationToken ct) =>
-        VersionOf(await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct));
+    public static async Task<long?> HintAsync(IObjectStore store, string dataset, CancellationToken ct)
+    {
+        var json = await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct);
+        var version = ForeignJson.TryParse<Hint>(Encoding.UTF8.GetString(json ?? []), StoredJson.Options)?.Version;
+        return version is >= 0 and < long.MaxValue / 2 ? version : null;
+    }
 
     private static async Task<LogFolder> ListAsync(IObjectStore store, string dataset, string prefix, CancellationToken ct) =>
         new(dataset, await store.ListAsync(DatasetFolders.Container, prefix, ct).ToListAsync(ct));
-
-    private static long? VersionOf(byte[]? hint)
-    {
-        try
-        {
-            return hint is not null
-                && JsonSerializer.Deserialize<Hint>(hint, StoredJson.Options) is { Version: >= 0 and < long.MaxValue / 2 } found
-                ? found.Version
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 
     private sealed record Hint(long? Version);
 }

@@ -17,7 +17,7 @@ internal sealed class DeltaLogWriter(IObjectStore store)
     public async Task<ObjectInfo?> TryAppendAsync(string dataset, long entry, byte[] lines, CancellationToken ct)
     {
         var path = DeltaPath.Commit(dataset, entry);
-        if (await TryWriteAsync(path, lines, WriteCondition.IfAbsent, ct) is { } written) return written;
+        if (await store.TryWriteAsync(Container, path, lines, WriteCondition.IfAbsent, ct) is { } written) return written;
 
         // A request that was repeated after its response was lost meets what it has written itself.
         var found = await store.FindAsync(Container, path, ct);
@@ -32,8 +32,9 @@ internal sealed class DeltaLogWriter(IObjectStore store)
 
     /// <summary>Stores a commit of a <see cref="CopiedHistory"/>, unless an earlier attempt has.</summary>
     public Task AddToHistoryAsync(string dataset, string history, long version, IEnumerable<DeltaAction> actions, CancellationToken ct) =>
-        TryWriteAsync(
-            DeltaPath.InHistory(DeltaPath.Commit(dataset, version), history), DeltaAction.Write(actions), WriteCondition.IfAbsent, ct);
+        store.TryWriteAsync(
+            Container, DeltaPath.InHistory(DeltaPath.Commit(dataset, version), history), DeltaAction.Write(actions),
+            WriteCondition.IfAbsent, ct);
 
     /// <summary>Stores a checkpoint of a snapshot, with some of its tombstones.</summary>
     public async Task WriteCheckpointAsync(string path, DeltaSnapshot table, IEnumerable<DeltaRemove> removed, CancellationToken ct)
@@ -43,7 +44,7 @@ internal sealed class DeltaLogWriter(IObjectStore store)
         await DeltaCheckpoint.WriteAsync(table, removed, local, folder, ct);
         await using var content = PortableFile.OpenRead(local);
         // A deletion's checkpoint that arrives late must not replace a newer file.
-        if (table.State is NameState.Marked) await TryWriteAsync(path, content, WriteCondition.IfAbsent, ct);
+        if (table.State is NameState.Marked) await store.TryWriteAsync(Container, path, content, WriteCondition.IfAbsent, ct);
         else await store.WriteAsync(Container, path, content, WriteCondition.None, ct);
     }
 
@@ -55,7 +56,7 @@ internal sealed class DeltaLogWriter(IObjectStore store)
         {
             if (await DeltaCheckpoint.CopyWithoutAsync(store, checkpoint.Path, isUnwanted, folder, ct) is not { } local) return true;
             await using var content = PortableFile.OpenRead(local);
-            return await TryWriteAsync(checkpoint.Path, content, WriteCondition.IfMatch(checkpoint.ETag), ct) is not null;
+            return await store.TryWriteAsync(Container, checkpoint.Path, content, WriteCondition.IfMatch(checkpoint.ETag), ct) is not null;
         }
         catch (ObjectNotFoundException)
         {
@@ -71,10 +72,10 @@ internal sealed class DeltaLogWriter(IObjectStore store)
     public async Task<bool> TryFilterLastMarkAsync(
         string dataset, ObjectInfo commit, Predicate<DeltaRemove> isUnwanted, CancellationToken ct)
     {
-        var actions = new List<DeltaAction>();
+        List<DeltaAction> actions;
         try
         {
-            DeltaLog.ReadLines(dataset, commit.Path, await store.TryReadAllAsync(Container, commit.Path, ct), actions.Add);
+            actions = await store.ReadActionsAsync(dataset, commit.Path, ct) ?? [];
         }
         catch (DeltaException)
         {
@@ -83,7 +84,8 @@ internal sealed class DeltaLogWriter(IObjectStore store)
 
         return !actions.Exists(action => DeletionMark.Of(action.MetaData) is { IsLast: true })
             || actions.RemoveAll(action => action.Remove is { } tombstone && isUnwanted(tombstone)) == 0
-            || await TryWriteAsync(commit.Path, DeltaAction.Write(actions), WriteCondition.IfMatch(commit.ETag), ct) is not null;
+            || await store.TryWriteAsync(Container, commit.Path, DeltaAction.Write(actions), WriteCondition.IfMatch(commit.ETag), ct)
+                is not null;
     }
 
     /// <summary>Names the checkpoint of a snapshot, which has so many tombstones, as the last one.</summary>
@@ -91,20 +93,17 @@ internal sealed class DeltaLogWriter(IObjectStore store)
     {
         var size = 2 + table.Transactions.Count + table.Files.Count + removed;
         var hint = JsonSerializer.SerializeToUtf8Bytes(new { version = table.Entry, size });
-        return TryWriteAsync(DeltaPath.LastCheckpoint(table.Dataset), hint, WriteCondition.None, ct);
+        return store.TryWriteAsync(Container, DeltaPath.LastCheckpoint(table.Dataset), hint, WriteCondition.None, ct);
     }
 
     /// <summary>Sets the <see cref="LogFolder.Start"/> of a log.</summary>
     public Task MarkStartAsync(string dataset, long entry, CancellationToken ct) =>
-        TryWriteAsync(DeltaPath.StartMarker(dataset, entry), [], WriteCondition.IfAbsent, ct);
+        store.TryWriteAsync(Container, DeltaPath.StartMarker(dataset, entry), [], WriteCondition.IfAbsent, ct);
 
     /// <summary>Takes all out of a commit but when it was made and by what: a checkpoint must have the rest.</summary>
     public async Task EraseAsync(string dataset, ObjectInfo commit, CancellationToken ct)
     {
-        if (await store.TryReadAllAsync(Container, commit.Path, ct) is not { } lines) return;
-        var actions = new List<DeltaAction>();
-        DeltaLog.ReadLines(dataset, commit.Path, lines, actions.Add);
-        if (actions.Exists(action => action.IsErased)) return;
+        if (await store.ReadActionsAsync(dataset, commit.Path, ct) is not { } actions || actions.Exists(action => action.IsErased)) return;
         var known = actions.Find(action => action.CommitInfo is not null)?.CommitInfo;
         var info = new DeltaCommitInfo
         {
@@ -114,14 +113,14 @@ internal sealed class DeltaLogWriter(IObjectStore store)
             TxnId = known?.TxnId,
         };
         // If the condition fails, somebody else has just erased it.
-        await TryWriteAsync(commit.Path, Erased(info), WriteCondition.IfMatch(commit.ETag), ct);
+        await store.TryWriteAsync(Container, commit.Path, Erased(info), WriteCondition.IfMatch(commit.ETag), ct);
     }
 
     /// <summary>Leaves only its digest in an entry of a deleted table. Returns false if it has changed since it was listed.</summary>
     public async Task<bool> TryEmptyAsync(ObjectInfo entry, CancellationToken ct)
     {
         var placeholder = Placeholder(await DigestOfAsync(entry.Path, ct) ?? s_noDigest);
-        return await TryWriteAsync(entry.Path, placeholder, WriteCondition.IfMatch(entry.ETag), ct) is not null;
+        return await store.TryWriteAsync(Container, entry.Path, placeholder, WriteCondition.IfMatch(entry.ETag), ct) is not null;
     }
 
     /// <summary>The <see cref="IdempotencyKey.DigestOf">digest</see> of an entry; null if it is gone, corrupt or has no id.</summary>
@@ -147,22 +146,4 @@ internal sealed class DeltaLogWriter(IObjectStore store)
 
     private static byte[] Erased(DeltaCommitInfo info) =>
         DeltaAction.Write([new() { CommitInfo = info }, new() { Protocol = DeltaProtocol.Requiring(DeltaProtocol.Erased) }]);
-
-    private async Task<ObjectInfo?> TryWriteAsync(string path, byte[] content, WriteCondition condition, CancellationToken ct)
-    {
-        using var stream = new MemoryStream(content);
-        return await TryWriteAsync(path, stream, condition, ct);
-    }
-
-    private async Task<ObjectInfo?> TryWriteAsync(string path, Stream content, WriteCondition condition, CancellationToken ct)
-    {
-        try
-        {
-            return await store.WriteAsync(Container, path, content, condition, ct);
-        }
-        catch (ConditionFailedException)
-        {
-            return null;
-        }
-    }
 }

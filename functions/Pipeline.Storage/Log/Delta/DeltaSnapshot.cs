@@ -84,6 +84,16 @@ internal sealed class DeltaSnapshot
     /// <summary>How far each application has written.</summary>
     public IReadOnlyDictionary<string, DeltaTransaction> Transactions { get; }
 
+    /// <summary>Whether Pipeline has created the table, and so looks after its old files, its log and its uploads.</summary>
+    public bool IsOfPipeline => Metadata.Configuration.ContainsKey(DeltaMetadata.OfPipeline);
+
+    /// <summary>The tombstones of the paths that have left the table, and have not only got another deletion vector.</summary>
+    public IEnumerable<DeltaRemove> Departed()
+    {
+        var live = Files.Keys.Select(key => key.Path).ToHashSet();
+        return Removed.Values.Where(file => !live.Contains(file.Path));
+    }
+
     /// <summary>The objects of <see cref="Files"/>.</summary>
     public HashSet<string> CurrentObjects() => [.. Files.Keys.Select(key => DeltaPath.ToObject(Dataset, key.Path))];
 
@@ -114,6 +124,14 @@ internal sealed class DeltaState
     public Dictionary<(string Path, string? Deletes), DeltaRemove> Removed { get; } = [];
 
     public Dictionary<string, DeltaTransaction> Transactions { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The state after some actions, which follow a version or begin a table.</summary>
+    public static DeltaState After(DeltaSnapshot? before, IEnumerable<DeltaAction> actions)
+    {
+        var state = before is null ? new DeltaState() : new DeltaState(before);
+        foreach (var action in actions) state.Apply(action);
+        return state;
+    }
 
     /// <summary>The table's version, if this is the state after an entry of its log.</summary>
     public long VersionAt(long entry) => entry - LogLayout.Of(Metadata).Offset;

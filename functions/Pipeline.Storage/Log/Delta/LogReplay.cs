@@ -34,8 +34,7 @@ internal sealed class LogReplay(IObjectStore store, string dataset)
     /// <exception cref="ObjectNotFoundException">It is erased. A new listing has what was written in its place.</exception>
     public void Apply(ObjectInfo commit, byte[] lines)
     {
-        var actions = new List<DeltaAction>();
-        DeltaLog.ReadLines(dataset, commit.Path, lines, actions.Add);
+        var actions = DeltaLines.Parse(dataset, commit.Path, lines);
         if (actions.Exists(action => action.IsErased)) throw new ObjectNotFoundException(DatasetFolders.Container, commit.Path);
         actions.ForEach(_state.Apply);
         _committedAt = DeltaLog.TimeOf(actions) ?? commit.LastModified;

@@ -57,7 +57,7 @@ internal sealed record DeletionMark(DeletionScope Scope)
     /// tables have names that nobody else writes to.
     /// </summary>
     public static bool RemovesLogOf(DeltaSnapshot table) => SchemaNames.IsTemporary(table.Dataset) || DroppedNames.Contains(table.Dataset)
-        || (Of(table.Metadata)?.RemovesLog ?? !table.Metadata.Configuration.ContainsKey(DeltaMetadata.OfPipeline));
+        || (Of(table.Metadata)?.RemovesLog ?? !table.IsOfPipeline);
 
     public Dictionary<string, string?> ToProperties()
     {

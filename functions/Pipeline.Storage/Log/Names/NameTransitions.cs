@@ -129,8 +129,7 @@ internal sealed class NameTransitions(DeltaLog log)
             return CommitResult.Conflict;
         }
 
-        var state = before is null ? new DeltaState() : new DeltaState(before);
-        commit.ForEach(state.Apply);
+        var state = DeltaState.After(before, commit);
         var after = new DeltaSnapshot(
             dataset, state.VersionAt(entry), DateTimeOffset.FromUnixTimeMilliseconds(info.Timestamp!.Value), state)
         {
@@ -146,7 +145,7 @@ internal sealed class NameTransitions(DeltaLog log)
         if (entry == 0 || (before is not null && (!DeletionMark.RemovesLogOf(before) || before.Checkpoint == before.Entry))) return false;
         if (before?.State is NameState.Marked)
         {
-            var mark = await log.ReadActionsAsync(dataset, DeltaPath.Commit(dataset, before.Entry), ct);
+            var mark = await log.Store.ReadActionsAsync(dataset, DeltaPath.Commit(dataset, before.Entry), ct);
             return mark?.Exists(action => action.MetaData?.Id == before.Metadata.Id) != true;
         }
 

@@ -4,11 +4,7 @@ namespace Pipeline.Storage;
 internal interface IGuardedStore
 {
     /// <summary>That layer of a store; null if it has none.</summary>
-    static IGuardedStore? Of(IObjectStore store)
-    {
-        while (store is IObjectStoreLayer layer and not IGuardedStore) store = layer.Inner;
-        return store as IGuardedStore;
-    }
+    static IGuardedStore? Of(IObjectStore store) => store.Layer<IGuardedStore>();
 
     /// <summary>Fetches the rules for a file of a store, if that has any.</summary>
     static Task PrefetchAsync(IObjectStore store, string container, string path, CancellationToken ct) =>

@@ -6,8 +6,7 @@ namespace Pipeline.Storage;
 
 /// <summary>Has the tasks of jobs wait for some minutes while the store is away, so that an outage costs time and no job. Requests do not wait: who makes
 /// them is told.</summary>
-internal sealed class PatientStore(IObjectStore inner, TimeProvider time)
-    : IObjectStore, IObjectStoreLayer, IFolderStore, ICopyingStore, IConditionalDeletes
+internal sealed class PatientStore(IObjectStore inner, TimeProvider time) : StoreLayer(inner), IFolderStore
 {
     /// <summary>How long a task waits.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
@@ -15,20 +14,15 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time)
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc/>
-    public IObjectStore Inner => inner;
-
-    /// <inheritdoc/>
-    public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct) => TryAsync(() => inner.FindAsync(container, path, ct), null, ct);
-
-    /// <inheritdoc/>
-    public async IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
+    public override async IAsyncEnumerable<ObjectInfo> ListAsync(
+        string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
     {
         var outage = new Outage(time);
         // Hashes of the paths, because a listing may have millions. Only a job's listing is ever repeated.
         var returned = DataFlow.Current?.JobId is null ? null : new HashSet<UInt128>();
         while (true)
         {
-            await using var objects = inner.ListAsync(container, prefix, ct).GetAsyncEnumerator(ct);
+            await using var objects = Inner.ListAsync(container, prefix, ct).GetAsyncEnumerator(ct);
             while (true)
             {
                 try
@@ -47,41 +41,18 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time)
         }
     }
 
-    /// <inheritdoc/>
-    public Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct) => TryAsync(() => inner.OpenReadAsync(container, path, ct), null, ct);
-
-    /// <inheritdoc/>
-    public Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct) =>
-        TryAsync(() => inner.ReadRangeAsync(container, path, offset, buffer, ifMatch, ct), null, ct);
-
-    /// <inheritdoc/>
-    public Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct) =>
-        TryAsync(() => inner.WriteAsync(container, path, content, condition, ct), content, ct);
-
-    /// <inheritdoc/>
-    public Task<bool> DeleteAsync(string container, string path, CancellationToken ct) => TryAsync(() => inner.DeleteAsync(container, path, ct), null, ct);
-
-    /// <inheritdoc/>
-    public string? LocalPath(string container, string path) => inner.LocalPath(container, path);
-
     Task<List<string>> IFolderStore.ListFoldersAsync(string container, string prefix, CancellationToken ct) =>
-        TryAsync(() => inner.ListFoldersAsync(container, prefix, ct), null, ct);
+        SendAsync(() => Inner.ListFoldersAsync(container, prefix, ct), ct);
 
     Task<bool> IFolderStore.HasObjectsAsync(string container, string folder, CancellationToken ct) =>
-        TryAsync(() => inner.HasObjectsAsync(container, folder, ct), null, ct);
-
-    Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct) =>
-        TryAsync(() => ObjectCopies.TryCopyAsync(inner, container, source, target, ct), null, ct);
-
-    Task<bool> IConditionalDeletes.DeleteIfMatchAsync(string container, string path, string etag, CancellationToken ct) =>
-        TryAsync(() => inner.DeleteIfMatchAsync(container, path, etag, ct), null, ct);
+        SendAsync(() => Inner.HasObjectsAsync(container, folder, ct), ct);
 
     private static UInt128 HashOf(string path) => BitConverter.ToUInt128(SHA256.HashData(MemoryMarshal.AsBytes(path.AsSpan())));
 
-    private Task<T> TryAsync<T>(Func<Task<T>> act, Stream? content, CancellationToken ct) =>
-        DataFlow.Current?.JobId is null || content is { CanSeek: false } ? act() : WaitAsync(act, content, ct);
+    protected override Task<T> SendAsync<T>(Func<Task<T>> request, CancellationToken ct, Stream? content = null) =>
+        DataFlow.Current?.JobId is null || content is { CanSeek: false } ? request() : WaitAsync(request, content, ct);
 
-    private async Task<T> WaitAsync<T>(Func<Task<T>> act, Stream? content, CancellationToken ct)
+    private async Task<T> WaitAsync<T>(Func<Task<T>> request, Stream? content, CancellationToken ct)
     {
         var start = content?.Position ?? 0;
         var outage = new Outage(time);
@@ -89,7 +60,7 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time)
         {
             try
             {
-                return await act();
+                return await request();
             }
             catch (StorageException e) when (outage.MayWait(e))
             {
@@ -106,12 +77,12 @@ internal sealed class PatientStore(IObjectStore inner, TimeProvider time)
         private TimeSpan _pause = TimeSpan.FromSeconds(0.5);
 
         public bool MayWait(StorageException e) =>
-            e is { IsUnavailable: true, MayHeal: true } && DataFlow.Current?.JobId is not null && time.GetElapsedTime(_since ??= time.GetTimestamp()) < Patience;
+            e.IsOutage && DataFlow.Current?.JobId is not null && time.GetElapsedTime(_since ??= time.GetTimestamp()) < Patience;
 
         public async Task WaitAsync(CancellationToken ct)
         {
             await Task.Delay(_pause, time, ct);
-            _pause = _pause * 2 < s_longestPause ? _pause * 2 : s_longestPause;
+            _pause = Backoff.Doubled(_pause, s_longestPause);
         }
     }
 }

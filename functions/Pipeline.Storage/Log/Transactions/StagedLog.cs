@@ -36,8 +36,7 @@ internal sealed class StagedLog(DeltaLog log, TransactionRecord record)
     /// <summary>Makes and caches the transaction's version of a table, from an earlier version and the staged commits after that.</summary>
     public DeltaSnapshot Apply(DeltaSnapshot before, IReadOnlyList<IReadOnlyList<DeltaAction>> later)
     {
-        var state = new DeltaState(before);
-        foreach (var action in later.SelectMany(actions => actions)) state.Apply(action);
+        var state = DeltaState.After(before, later.SelectMany(actions => actions));
         var (table, commits) = (record.Find(before.Dataset)!, record.CommitsOf(before.Dataset));
         var at = DateTimeOffset.FromUnixTimeMilliseconds(later[^1][0].CommitInfo!.Timestamp!.Value);
         var snapshot = new DeltaSnapshot(table.Name, table.Version + commits.Count, at, state) { StagedBy = record.Id };

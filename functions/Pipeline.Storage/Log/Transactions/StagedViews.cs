@@ -34,16 +34,8 @@ internal sealed class StagedViews(IObjectStore store, DeltaLog log)
             return true;
         }
 
-        try
-        {
-            using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(view, JsonSerializerOptions.Web));
-            var condition = commit.Table.View is { } etag ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
-            await store.WriteAsync(DatasetFolders.Container, path, json, condition, ct);
-        }
-        catch (ConditionFailedException)
-        {
-            // Another reader has published it, or a statement that came after the COMMIT's check has replaced it.
-        }
+        // If the condition fails, another reader has published the view, or a statement after the COMMIT's check has replaced it.
+        await store.TryWriteJsonAsync(DatasetFolders.Container, path, view, WriteCondition.IfUnchanged(commit.Table.View), ct);
 
         return true;
     }

@@ -30,16 +30,10 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
     public async Task<TransactionRecord?> TryWriteAsync(TransactionRecord record, CancellationToken ct)
     {
         record = record with { UpdatedAt = time.GetUtcNow(), Revision = Guid.NewGuid() };
-        var condition = record.ETag is { } etag ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
-        try
-        {
-            using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(record, JsonSerializerOptions.Web));
-            return record with { ETag = (await store.WriteAsync(Container, Prefix + record.Id, json, condition, ct)).ETag };
-        }
-        catch (ConditionFailedException)
-        {
-            return await FindAsync(record.Id, ct) is { } stored && stored.Revision == record.Revision ? stored : null;
-        }
+        var condition = WriteCondition.IfUnchanged(record.ETag);
+        if (await store.TryWriteJsonAsync(Container, Prefix + record.Id, record, condition, ct) is { } written)
+            return record with { ETag = written.ETag };
+        return await FindAsync(record.Id, ct) is { } stored && stored.Revision == record.Revision ? stored : null;
     }
 
     /// <summary>The same with one more staged commit.</summary>
@@ -61,13 +55,8 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
     public bool IsActive(TransactionRecord record) => time.GetUtcNow() - record.UpdatedAt < s_commitTimeout;
 
     /// <summary>The actions of a staged commit; null if it was deleted, with its transaction or with its table.</summary>
-    public async Task<List<DeltaAction>?> ReadAsync(TransactionRecord record, StagedCommit commit, CancellationToken ct)
-    {
-        var (path, actions) = (record.PathOf(commit), new List<DeltaAction>());
-        if (await store.TryReadAllAsync(Container, path, ct) is not { } lines) return null;
-        DeltaLog.ReadLines(commit.Table, path, lines, actions.Add);
-        return actions;
-    }
+    public Task<List<DeltaAction>?> ReadAsync(TransactionRecord record, StagedCommit commit, CancellationToken ct) =>
+        store.ReadActionsAsync(commit.Table, record.PathOf(commit), ct);
 
     /// <summary>The actions of some staged commits, in their order; null if one was deleted.</summary>
     public async Task<List<List<DeltaAction>>?> ReadAsync(TransactionRecord record, IEnumerable<StagedCommit> commits, CancellationToken ct)
@@ -110,17 +99,11 @@ internal sealed class TransactionStore(IObjectStore store, TimeProvider time)
     }
 
     /// <summary>The error for a transaction that cannot go on.</summary>
-    public static StorageException Ended() => new(
+    public static StorageException Ended() => StorageException.WriteConflict(
         "The transaction has ended: it was committed or rolled back, was idle for a day, or was aborted by an erasure or by a writer that "
-        + "needed one of its names. Start a new one.")
-    {
-        Code = ErrorCodes.WriteConflict,
-    };
+        + "needed one of its names. Start a new one.");
 
     /// <summary>The error for a table that others have changed.</summary>
-    public static StorageException Conflict(string table) =>
-        new($"Write conflict: another writer has changed '{table}' during the transaction, so nothing was written. Run it again.")
-        {
-            Code = ErrorCodes.WriteConflict,
-        };
+    public static StorageException Conflict(string table) => StorageException.WriteConflict(
+        $"Write conflict: another writer has changed '{table}' during the transaction, so nothing was written. Run it again.");
 }

@@ -92,7 +92,8 @@ internal sealed class Compaction(
             files = await tables.DiscardAsync(dataset, [.. all.IntersectBy(files, file => file.Path)], ct);
         }
 
-        await DeleteAsync([.. plan.Runs.Select(run => run.Run.Path), .. files, .. files.Select(f => FileOrigin.ListOf(dataset, f))], ct);
+        var origins = files.Select(file => DatasetFolders.OriginsOf(dataset, file));
+        await DeleteAsync([.. plan.Runs.Select(run => run.Run.Path), .. files, .. origins], ct);
     }
 
     // The files of a target, in their order; null where one has left the table.
@@ -124,35 +125,31 @@ internal sealed class Compaction(
         var schema = snapshot.Table(Table);
         schema = schema with { Columns = [.. schema.Columns.Where(c => !schema.PartitionColumns.Contains(c.Name))], PartitionColumns = [] };
         using var folder = TaskFolder.Create();
-        var slices = new (ParquetSlice Slice, LocalSlice Local)[files.Count];
-        await Parallel.ForAsync(0, files.Count, Options(ct), async (i, token) =>
-        {
-            var slice = files[i].Slice(schema.Columns);
-            slices[i] = (slice, await fetcher.FetchAsync(slice, folder, token));
-        });
+        var slices = files.Select(file => file.Slice(schema.Columns)).ToList();
+        var fetched = await Concurrent.SelectAsync(slices, ParallelRequests, (one, token) => fetcher.FetchAsync(one, folder, token), ct);
         var local = folder.File("compacted.parquet");
         using (var session = OpenSession(folder, time))
         {
-            session.AddTable(schema, [.. slices.Select(slice => slice.Local.ToFile([], []))]);
+            session.AddTable(schema, [.. fetched.Select(copy => copy.ToFile([], []))]);
             session.Confine(local);
             var written = await session.WriteAsync($"FROM {Table}", DeltaTypes.StoredColumns(schema.Columns), local, "zstd", [], ct);
             EnsureAllRows(written.Sum(file => file.Rows), files);
         }
 
-        foreach (var (slice, fetched) in slices) await fetcher.EnsureUnchangedAsync(slice, fetched, ct);
+        foreach (var (slice, copy) in slices.Zip(fetched)) await fetcher.EnsureUnchangedAsync(slice, copy, ct);
         await using var content = PortableFile.OpenRead(local);
         return await Store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
     }
 
     private async Task<List<DeltaAdd>?> DescribeAsync(DeltaSnapshot table, SortPlan sort, List<DeltaAdd> sources, CancellationToken ct)
     {
-        var (files, hasOrigins) = (new DeltaAdd?[sort.Targets.Count], SortTasks.HasOrigins(sort));
-        await Parallel.ForAsync(0, files.Length, Options(ct), async (i, token) =>
+        var hasOrigins = SortTasks.HasOrigins(sort);
+        var files = await Concurrent.SelectAsync(sort.Targets, ParallelRequests, async (path, token) =>
         {
-            if (await DescribeAsync(table.Dataset, sort.Targets[i], sources[0], token) is not { } file) return;
+            if (await DescribeAsync(table.Dataset, path, sources[0], token) is not { } file) return null;
             if (hasOrigins) file = await OriginParts.TagAsync(Store, table.Dataset, file, sources, token);
-            files[i] = Clustering.Mark(file, sort.Tag);
-        });
+            return Clustering.Mark(file, sort.Tag);
+        }, ct);
         if (files.Contains(null)) return null;
         EnsureAllRows(files.Sum(file => file!.Footer!.Rows), await catalog.LoadAsync(DatasetCatalog.SnapshotOf(table, sources).Files, ct));
         return [.. files.OfType<DeltaAdd>()];
@@ -164,9 +161,6 @@ internal sealed class Compaction(
 
     private Task<ObjectInfo?> FindAsync(string path, CancellationToken ct) => Store.FindAsync(DatasetFolders.Container, path, ct);
 
-    private Task DeleteAsync(IEnumerable<string> paths, CancellationToken ct) =>
-        Parallel.ForEachAsync(paths, Options(ct), async (path, token) => await Store.DeleteAsync(DatasetFolders.Container, path, token));
-
-    private static ParallelOptions Options(CancellationToken ct) =>
-        new() { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = ct };
+    private Task<bool[]> DeleteAsync(IEnumerable<string> paths, CancellationToken ct) =>
+        Concurrent.SelectAsync([.. paths], ParallelRequests, (path, token) => Store.DeleteAsync(DatasetFolders.Container, path, token), ct);
 }

@@ -38,7 +38,7 @@ internal static class CompactionPlanner
     public static async Task<CompactionPlan> PlanAsync(
         DatasetCatalog catalog, DeltaSnapshot? table, string id, CompactionOptions options, SortScope scope, CancellationToken ct)
     {
-        if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return new CompactionPlan([]);
+        if (table?.IsOfPipeline != true) return new CompactionPlan([]);
         if (TotalsTables.FileBytesOf(table) is { } small) options = options with { TargetBytes = Math.Min(small, options.TargetBytes) };
         var names = new CompactionNames(catalog.Store, table, id);
         var groups = table.Files.Values.Where(file => !DatasetFolders.IsOfOldStream(DeltaPath.ToObject(table.Dataset, file.Path)))

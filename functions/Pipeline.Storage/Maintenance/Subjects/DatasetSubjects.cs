@@ -40,8 +40,7 @@ internal sealed class DatasetSubjects(
     private async Task<IEnumerable<SubjectRest>> MentionsAsync(string name, DataSubject subject, CancellationToken ct)
     {
         var table = await listing.Log.FindAsync(name, ct);
-        var earlier = table is null ? [] : table.Removed.Keys.Select(k => k.Path).Except(table.Files.Keys.Select(k => k.Path))
-            .Select(path => DeltaPath.ToObject(name, path)).ToHashSet(StringComparer.Ordinal);
+        var earlier = table?.Departed().Select(file => DeltaPath.ToObject(name, file.Path)).ToHashSet() ?? [];
         var (columns, rests) = (new ConcurrentBag<string>(), new ConcurrentBag<SubjectRest>());
         var inHistory = false;
         var files = (await ListFilesAsync(name, table, ct))

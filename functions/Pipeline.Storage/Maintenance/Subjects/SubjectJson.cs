@@ -28,38 +28,22 @@ internal static class SubjectJson
     public static int Erase(JsonNode? node, DataSubject subject)
     {
         Nesting.EnsureStack();
-        var count = 0;
-        if (node is JsonObject fields)
+        List<(string? Name, JsonNode? Value)> children = node switch
         {
-            foreach (var (name, value) in fields.ToList())
-            {
-                if (HasValue(name, value, subject))
-                {
-                    fields[name] = DataSubject.Blank;
-                    count++;
-                }
-                else if (TextOf(value) is { } text && SubjectText.Names(text, subject))
-                {
-                    fields[name] = subject.Redact(text);
-                    count++;
-                }
-                else count += Erase(value, subject);
-            }
-        }
-        else if (node is JsonArray items)
-        {
-            for (var i = 0; i < items.Count; i++)
-            {
-                if (TextOf(items[i]) is { } text && SubjectText.Names(text, subject))
-                {
-                    items[i] = subject.Redact(text);
-                    count++;
-                }
-                else count += Erase(items[i], subject);
-            }
-        }
+            JsonObject fields => [.. fields.Select(field => (field.Key, field.Value))],
+            JsonArray items => [.. items.Select(item => ((string?)null, item))],
+            _ => [],
+        };
+        return children.Sum(child => EraseChild(child.Name, child.Value, subject));
+    }
 
-        return count;
+    // An item of a list has no name.
+    private static int EraseChild(string? name, JsonNode? value, DataSubject subject)
+    {
+        if (name is not null && HasValue(name, value, subject)) value!.ReplaceWith(JsonValue.Create(DataSubject.Blank));
+        else if (TextOf(value) is { } text && SubjectText.Names(text, subject)) value!.ReplaceWith(JsonValue.Create(subject.Redact(text)));
+        else return Erase(value, subject);
+        return 1;
     }
 
     private static bool HasValue(string name, JsonNode? value, DataSubject subject) => value is JsonValue && subject.Keys.Any(key =>

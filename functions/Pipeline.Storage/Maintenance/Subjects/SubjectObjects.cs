@@ -9,19 +9,14 @@ namespace Pipeline.Storage;
 /// Finds and erases somebody in single objects, by their extensions: rows of Parquet files, lines of <c>.jsonl</c>, and in <c>.json</c> the elements of a list
 /// or the values in a document.
 /// </summary>
-public sealed class SubjectObjects
+public sealed class SubjectObjects(IObjectStore store, FooterReader footers, ParquetFetcher fetcher, TimeProvider time)
 {
     private const int Attempts = 5;
 
     // People read them, as they were written.
     private static readonly JsonSerializerOptions s_json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly IObjectStore _store;
-    private readonly SubjectFiles _files;
-
-    /// <summary>Creates it.</summary>
-    public SubjectObjects(IObjectStore store, FooterReader footers, ParquetFetcher fetcher, TimeProvider time) =>
-        (_store, _files) = (store, new SubjectFiles(store, footers, fetcher, time));
+    private readonly SubjectFiles _files = new(store, footers, fetcher, time);
 
     /// <summary>Whether a document names somebody.</summary>
     public static bool Names(JsonElement document, DataSubject subject) => SubjectJson.Names(JsonSerializer.SerializeToNode(document), subject);
@@ -51,10 +46,7 @@ public sealed class SubjectObjects
     {
         ArgumentNullException.ThrowIfNull(file);
         using var folder = TaskFolder.Create();
-        var local = folder.File("original");
-        await using (var from = await _store.OpenReadAsync(file.Container, file.Path, ct))
-        await using (var to = File.Create(local))
-            await from.CopyToAsync(to, ct);
+        var local = await store.DownloadAsync(file.Container, file.Path, folder.File("original"), ct);
         var (parquet, _) = await TableFile.ConvertAsync(local, file.Path, options, folder, ct);
         return await SubjectFiles.FindLocalAsync(parquet, file.Path, subject, rows, ct);
     }
@@ -71,7 +63,7 @@ public sealed class SubjectObjects
             }
             catch (ConditionFailedException) when (attempt < Attempts)
             {
-                if (await _store.FindAsync(file.Container, file.Path, ct) is not { } now) return true;
+                if (await store.FindAsync(file.Container, file.Path, ct) is not { } now) return true;
                 file = now;
             }
         }
@@ -98,17 +90,17 @@ public sealed class SubjectObjects
         }
 
         var left = items.Where(item => !SubjectJson.Names(item, subject)).Select(item => item?.ToJsonString(s_json) ?? "null").ToList();
-        if (left.Count == 0) await _store.DeleteAsync(file.Container, file.Path, ct);
+        if (left.Count == 0) await store.DeleteAsync(file.Container, file.Path, ct);
         else await WriteAsync(isLines ? string.Concat(left.Select(line => line + '\n')) : $"[{string.Join(',', left)}]");
         return true;
 
-        Task<ObjectInfo> WriteAsync(string text) => _store.WriteAsync(file.Container, file.Path, new MemoryStream(Encoding.UTF8.GetBytes(text)), condition, ct);
+        Task<ObjectInfo> WriteAsync(string text) => store.WriteAsync(file.Container, file.Path, new MemoryStream(Encoding.UTF8.GetBytes(text)), condition, ct);
     }
 
     // What is no JSON counts as a text.
     private async Task<(IReadOnlyList<JsonNode?> Items, bool IsLines, bool IsList)> ReadAsync(ObjectInfo file, CancellationToken ct)
     {
-        if (await _store.TryReadAllAsync(file.Container, file.Path, ct) is not { } bytes) return ([], false, false);
+        if (await store.TryReadAllAsync(file.Container, file.Path, ct) is not { } bytes) return ([], false, false);
         var isLines = file.Path.EndsWith(".jsonl", StringComparison.Ordinal);
         var texts = isLines ? Encoding.UTF8.GetString(bytes).Split('\n', StringSplitOptions.RemoveEmptyEntries) : [Encoding.UTF8.GetString(bytes)];
         var items = texts.Select(Parse).ToList();

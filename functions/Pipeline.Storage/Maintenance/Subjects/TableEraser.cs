@@ -8,23 +8,13 @@ namespace Pipeline.Storage;
 /// files go, and with them all that the log says of earlier versions: only the latest can be read afterwards. What is left to do is found by looking, so that
 /// every call does what an earlier one did not.
 /// </summary>
-public sealed class TableEraser
+public sealed class TableEraser(
+    IObjectStore store, TableCommitter tables, DatasetListing listing, DatasetCatalog catalog, FooterReader footers, ParquetFetcher fetcher,
+    TimeProvider time)
 {
     private const int Attempts = 20;
 
-    private readonly IObjectStore _store;
-    private readonly TableCommitter _tables;
-    private readonly DatasetListing _listing;
-    private readonly DatasetCatalog _catalog;
-    private readonly FooterReader _footers;
-    private readonly SubjectFiles _files;
-
-    /// <summary>Creates it.</summary>
-    public TableEraser(IObjectStore store, TableCommitter tables, DatasetListing listing, DatasetCatalog catalog, FooterReader footers, ParquetFetcher fetcher, TimeProvider time)
-    {
-        (_store, _tables, _listing, _catalog, _footers) = (store, tables, listing, catalog, footers);
-        _files = new SubjectFiles(store, footers, fetcher, time);
-    }
+    private readonly SubjectFiles _files = new(store, footers, fetcher, time);
 
     /// <summary>Counts somebody's rows in a dataset, and copies them where somebody takes them.</summary>
     /// <exception cref="StorageException">The dataset cannot be read.</exception>
@@ -69,7 +59,7 @@ public sealed class TableEraser
     {
         try
         {
-            if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return null;
+            if (await listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return null;
             if (await SearchHistoryAsync(table, subject, ct) is not { } found) return null;
             var trace = new SubjectTrace
             {
@@ -88,7 +78,7 @@ public sealed class TableEraser
     private async Task<SubjectTrace> AddCommitsAsync(SubjectTrace trace, DeltaSnapshot table, CancellationToken ct)
     {
         var reachesCreation = false;
-        await foreach (var (version, _, actions) in _listing.Log.HistoryAsync(table, ct))
+        await foreach (var (version, _, actions) in listing.Log.HistoryAsync(table, ct))
         {
             var commit = new TableCommit(actions);
             // Up to version 1.3, a rename started a new log.
@@ -108,14 +98,14 @@ public sealed class TableEraser
         string dataset, DataSubject subject, ConcurrentDictionary<string, bool> clean, CancellationToken ct)
     {
         // A transaction may have created the table, or given it other columns.
-        await _tables.Transactions.AbortAllAsync(dataset, ct);
+        await tables.Transactions.AbortAllAsync(dataset, ct);
         if (await SnapshotAsync(dataset, ct) is not { } snapshot) return [];
         var schema = snapshot.Table("t");
         if (SubjectSql.For(subject, schema.Columns) is not { } sql) return await EraseHistoryAsync(dataset, subject, ct);
         if (await HoldersAsync(snapshot, sql, visible: false, clean, ct) is not { Count: > 0 } holders)
             return await EraseHistoryAsync(dataset, subject, ct);
         // A plain folder becomes a table, which has the same files.
-        if (await _tables.FindAsync(dataset, ct) is { } table) await ReplaceAsync(table, schema, sql, [.. holders.Select(h => h.File)], ct);
+        if (await tables.FindAsync(dataset, ct) is { } table) await ReplaceAsync(table, schema, sql, [.. holders.Select(h => h.File)], ct);
         return null;
     }
 
@@ -124,7 +114,7 @@ public sealed class TableEraser
     {
         try
         {
-            return await _catalog.FindAsync(dataset, ct);
+            return await catalog.FindAsync(dataset, ct);
         }
         catch (DatasetNotFoundException)
         {
@@ -142,7 +132,7 @@ public sealed class TableEraser
         var options = FileParallelism.For(files.Select(f => f.Object.Length), ct);
         await Parallel.ForEachAsync(files.Where((_, i) => may[i]), options, async (found, token) =>
         {
-            var file = (await _catalog.LoadAsync([found], token))[0];
+            var file = (await catalog.LoadAsync([found], token))[0];
             var rows = await _files.CountAsync(visible ? file : file with { Deletes = null }, snapshot.Table("t"), sql, token);
             if (rows > 0) holders.Add((file, rows));
             else clean[found.Object.Path] = true;
@@ -168,18 +158,18 @@ public sealed class TableEraser
         {
             var (holder, source) = (holders[i], live[holders[i].Object.Path].First());
             var values = table.Metadata.PartitionColumns.Zip(holder.Partition, KeyValuePair.Create);
-            var folder = PartitionFolders.Of(_store, table.Dataset, values);
+            var folder = PartitionFolders.Of(store, table.Dataset, values);
             var path = $"{table.Dataset}/{folder}erased~{id}-{SqlText.Number(i)}{DatasetFolders.Extension}";
             if (await _files.WriteRestAsync(holder, schema, sql, DatasetFolders.Container, path, WriteCondition.None, token) == 0) return;
-            var file = (await _store.FindAsync(DatasetFolders.Container, path, token))!;
+            var file = (await store.FindAsync(DatasetFolders.Container, path, token))!;
             var add = DeltaFiles.Describe(
-                table.Dataset, file, await _footers.ReadAsync(file, token), source.PartitionValues.Select(p => (p.Key, p.Value)));
+                table.Dataset, file, await footers.ReadAsync(file, token), source.PartitionValues.Select(p => (p.Key, p.Value)));
             added[i] = !FileOrigin.IsTracked(source) ? add
-                : await FileOrigin.CutAsync(_store, table.Dataset, add, source, await _files.NumbersAsync(holder, schema, sql, token), token);
+                : await FileOrigin.CutAsync(store, table.Dataset, add, source, await _files.NumbersAsync(holder, schema, sql, token), token);
             added[i] = AddedRows.AsRewrite(added[i]!, source);
         });
         var isDone = false;
-        await _tables.CommitAsync(table.Dataset, now =>
+        await tables.CommitAsync(table.Dataset, now =>
         {
             var current = now?.Files.Values.ToDictionary(f => (DeltaPath.ToObject(table.Dataset, f.Path), f.DeletionVector?.Id));
             var sources = holders.Select(h => current?.GetValueOrDefault((h.Object.Path, h.Deletes?.Id))).ToList();
@@ -192,13 +182,13 @@ public sealed class TableEraser
             };
         }, ct);
         foreach (var file in isDone ? [] : added.OfType<DeltaAdd>())
-            await _store.DeleteAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct);
+            await store.DeleteAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct);
     }
 
     // No version that counts has the rows any more. The log and files that left the table may.
     private async Task<IReadOnlyList<SubjectRest>> EraseHistoryAsync(string dataset, DataSubject subject, CancellationToken ct)
     {
-        if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
+        if (await listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
         var rest = await EraseVersionsAsync(table, subject, ct);
         if (ClosedList.TimeOf(table) is not null) await EraseFromClosedListsAsync(dataset, subject, ct);
         return rest;
@@ -207,12 +197,12 @@ public sealed class TableEraser
     // A total has no column for the subject, but its deliveries may be named after people.
     private async Task EraseFromClosedListsAsync(string dataset, DataSubject subject, CancellationToken ct)
     {
-        var table = await _tables.CommitAsync(dataset, now =>
+        var table = await tables.CommitAsync(dataset, now =>
             now is not null && ClosedList.Erase(now, subject.Keys.Select(key => key.Value)) is { Count: > 0 } masked
                 ? new TableChange("OPTIMIZE") { DataChange = false, Transactions = masked } : null, ct);
         // An earlier attempt may have been interrupted after its commit.
         if (table is not null && ClosedList.HasErasedNames(table))
-            await _listing.Upkeep.EraseHistoryAsync(table, new HashSet<string>(), ct);
+            await listing.Upkeep.EraseHistoryAsync(table, new HashSet<string>(), ct);
     }
 
     private async Task<IReadOnlyList<SubjectRest>> EraseVersionsAsync(DeltaSnapshot table, DataSubject subject, CancellationToken ct)
@@ -220,28 +210,28 @@ public sealed class TableEraser
         var dataset = table.Dataset;
         if (await SearchHistoryAsync(table, subject, ct) is not { } found) return [];
         var values = subject.Keys.Select(key => key.Value).ToList();
-        var records = await FileRecords.EraseAsync(_store, table, values, ct);
+        var records = await FileRecords.EraseAsync(store, table, values, ct);
         if (found is { Holders: [], Missing: [], IsInLog: false } && records.Count == 0)
         {
             // An earlier erasure may have been interrupted, and up to version 1.5 it left these files.
-            await _listing.Upkeep.DeleteSummariesAsync(table, ct);
+            await listing.Upkeep.DeleteSummariesAsync(table, ct);
             return [];
         }
 
         if (records.Count > 0)
         {
-            await _tables.CommitAsync(dataset, async now => now is null ? null : new TableChange("OPTIMIZE")
+            await tables.CommitAsync(dataset, async now => now is null ? null : new TableChange("OPTIMIZE")
             {
                 DataChange = false,
-                Transactions = await FileRecords.EraseAsync(_store, now, values, ct),
+                Transactions = await FileRecords.EraseAsync(store, now, values, ct),
             }, ct);
         }
 
-        await _listing.Log.Copies.EraseAsync(dataset, found.Holders, ct);
+        await listing.Log.Copies.EraseAsync(dataset, found.Holders, ct);
         if (!TableRules.IsMaintained(table))
             return [new SubjectRest($"the log of dataset '{dataset}', whose statistics may contain the value",
                 "until the program that created the table cleans up its log")];
-        await _listing.Upkeep.EraseHistoryAsync(table, found.Holders.Concat(found.Missing).ToHashSet(StringComparer.Ordinal), ct);
+        await listing.Upkeep.EraseHistoryAsync(table, found.Holders.Concat(found.Missing).ToHashSet(StringComparer.Ordinal), ct);
         return [];
     }
 
@@ -253,17 +243,16 @@ public sealed class TableEraser
         if (!schema.Columns.Any(column => subject.Keys.Any(key => IsIn(key, column)))) return null;
 
         var sql = SubjectSql.For(subject, schema.Columns);
-        var logged = await _listing.Log.AllFilesAsync(table, ct);
-        var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
+        var logged = await listing.Log.AllFilesAsync(table, ct);
         var statistics = logged.Where(f => f.Stats is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, f => f.Stats);
-        var removed = table.Removed.Values.Where(r => !live.Contains(r.Path)).DistinctBy(r => r.Path)
+        var removed = table.Departed().DistinctBy(r => r.Path)
             .Select(r => new DeltaAdd { Path = r.Path, PartitionValues = r.PartitionValues, Stats = statistics.GetValueOrDefault(r.Path) })
             .ToList();
         var mayMatch = await KeepAsync(sql?.Filter, removed);
         var search = new HistorySearch { IsInLog = (await KeepAsync(sql?.Bounds, logged)).Contains(true) };
         foreach (var (index, file) in removed.Index())
         {
-            if (await _store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct) is not { } found)
+            if (await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct) is not { } found)
             {
                 search.Missing.Add(file.Path);
                 continue;
@@ -307,7 +296,7 @@ public sealed class TableEraser
     {
         try
         {
-            return await _files.CountAsync((await _catalog.LoadAsync([file], ct))[0], schema, sql, ct);
+            return await _files.CountAsync((await catalog.LoadAsync([file], ct))[0], schema, sql, ct);
         }
         catch (Exception e) when (e is CorruptParquetException or SqlException or SqlExecutionException)
         {

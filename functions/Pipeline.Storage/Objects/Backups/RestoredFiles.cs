@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 
 namespace Pipeline.Storage;
 
@@ -27,9 +25,8 @@ internal sealed class RestoredFiles(string root)
             : file;
 
     // Hashed, because a path may name a person who is erased later.
-    private static string KeyOf(ObjectInfo file) => Convert.ToHexStringLower(
-        SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(
-            CultureInfo.InvariantCulture, $"{file.Container}/{file.Path} {file.Length} {file.LastModified.UtcTicks}"))), 0, 16);
+    private static string KeyOf(ObjectInfo file) => HexDigest.Of(
+        string.Create(CultureInfo.InvariantCulture, $"{file.Container}/{file.Path} {file.Length} {file.LastModified.UtcTicks}"), 32);
 
     private Dictionary<string, string> Load()
     {

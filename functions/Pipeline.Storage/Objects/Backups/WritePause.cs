@@ -66,7 +66,7 @@ internal sealed class WritePause(IObjectStore store)
     {
         while (true)
         {
-            await Task.Delay(Expiry / 5, TimeProvider.System, done);
+            await Backoff.WaitAsync(Expiry / 5, done);
             await MarkAsync(CancellationToken.None);
         }
     }
@@ -81,7 +81,7 @@ internal sealed class WritePause(IObjectStore store)
                 _paused ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 if (marker.ETag != version) (version, since) = (marker.ETag, Stopwatch.GetTimestamp());
                 if (Stopwatch.GetElapsedTime(since) > Expiry) await store.DeleteAsync(Container, Path, CancellationToken.None);
-                await Task.Delay(s_pollInterval, TimeProvider.System);
+                await Backoff.WaitAsync(s_pollInterval, CancellationToken.None);
             }
         }
         catch (StorageException)
@@ -93,6 +93,6 @@ internal sealed class WritePause(IObjectStore store)
             Interlocked.Exchange(ref _paused, null)?.SetResult();
         }
 
-        await Task.Delay(CheckInterval, TimeProvider.System);
+        await Backoff.WaitAsync(CheckInterval, CancellationToken.None);
     }
 }

@@ -42,7 +42,7 @@ public sealed partial class BlobObjectStore : ICopyingStore
                 {
                     BlobProperties found = await to.GetPropertiesAsync(cancellationToken: ct);
                     if (found.BlobCopyStatus != CopyStatus.Pending) return found.BlobCopyStatus == CopyStatus.Success;
-                    await Task.Delay(s_copyPollInterval, TimeProvider.System, ct);
+                    await Backoff.WaitAsync(s_copyPollInterval, ct);
                 }
             }
             catch (Exception e) when (IsOfService(e))

@@ -94,20 +94,14 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
             throw ConditionFailedException.Changed(container, path);
 
         var done = 0;
-        while (done < buffer.Length)
+        try
         {
-            int read;
-            try
-            {
-                read = await RandomAccess.ReadAsync(handle, buffer[done..], offset + done, ct);
-            }
-            catch (IOException e) when (Unavailable(e, container, path, "read") is { } unavailable)
-            {
-                throw unavailable;
-            }
-
-            if (read == 0) break;
-            done += read;
+            while (done < buffer.Length && await RandomAccess.ReadAsync(handle, buffer[done..], offset + done, ct) is > 0 and var read)
+                done += read;
+        }
+        catch (IOException e) when (Unavailable(e, container, path, "read") is { } unavailable)
+        {
+            throw unavailable;
         }
 
         return done;

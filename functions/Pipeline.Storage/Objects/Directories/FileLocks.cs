@@ -54,7 +54,7 @@ internal sealed class FileLocks(string directory)
 
     private static async Task<FileStream> OpenAsync(string file, CancellationToken ct)
     {
-        for (var wait = TimeSpan.FromMilliseconds(1); ; wait = wait * 2 < s_longestWait ? wait * 2 : s_longestWait)
+        for (var wait = TimeSpan.FromMilliseconds(1); ; wait = Backoff.Doubled(wait, s_longestWait))
         {
             try
             {
@@ -68,8 +68,7 @@ internal sealed class FileLocks(string directory)
             }
             catch (IOException e) when (IsHeld(e))
             {
-                // The holder is another process, which no clock of ours can be told to advance: wait in real time.
-                await Task.Delay(wait, TimeProvider.System, ct);
+                await Backoff.WaitAsync(wait, ct);
             }
         }
     }

@@ -1,10 +1,4 @@
 namespace Pipeline.Storage;
 
 /// <summary>A name that no store takes: see <see cref="ObjectName"/> for the rules.</summary>
-public sealed class InvalidObjectNameException : StorageException
-{
-    /// <summary>Creates the exception.</summary>
-    public InvalidObjectNameException(string message) : base(message)
-    {
-    }
-}
+public sealed class InvalidObjectNameException(string message) : StorageException(message);

@@ -1,13 +1,8 @@
 namespace Pipeline.Storage;
 
 /// <summary>Something about stored data stands in the way. The message says what, where, and what to do.</summary>
-public class StorageException : Exception, ICodedError
+public class StorageException(string message, Exception? innerException = null) : Exception(message, innerException), ICodedError
 {
-    /// <summary>Creates the exception.</summary>
-    public StorageException(string message, Exception? innerException = null) : base(message, innerException)
-    {
-    }
-
     /// <summary>True when what stands in the way may pass, so that another try may succeed: a full disk, an account that does not answer.</summary>
     public bool MayHeal { get; internal init; }
 
@@ -19,6 +14,10 @@ public class StorageException : Exception, ICodedError
 
     /// <summary>One of <see cref="ErrorCodes"/>, if the cause has one of its own.</summary>
     internal string? Code { get; init; }
+
+    /// <summary>The error for a write that another writer has got in the way of.</summary>
+    internal static StorageException WriteConflict(string message, bool mayHeal = false) =>
+        new(message) { Code = ErrorCodes.WriteConflict, MayHeal = mayHeal };
 
     string ICodedError.Code => this switch
     {

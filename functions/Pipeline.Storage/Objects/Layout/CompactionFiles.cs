@@ -49,7 +49,7 @@ internal static partial class CompactionFiles
     /// <summary>Writes a document.</summary>
     /// <exception cref="ConditionFailedException">The condition does not hold.</exception>
     public static async Task WriteAsync<T>(IObjectStore store, string path, T value, WriteCondition condition, CancellationToken ct) =>
-        await store.WriteAsync(DatasetFolders.Container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, s_json)), condition, ct);
+        await store.WriteJsonAsync(DatasetFolders.Container, path, value, s_json, ct, condition);
 
     [GeneratedRegex(@"(?:^|/)(?<series>[^/]+)\.compacted-[0-9a-f]{12}-[0-9]{4,}\.parquet$")]
     private static partial Regex CompactedName();

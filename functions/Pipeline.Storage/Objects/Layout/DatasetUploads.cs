@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Storage;
@@ -48,8 +46,7 @@ internal static partial class DatasetUploads
 
     /// <summary>The name of a file whose columns were pseudonymised: the same for the same file, and one that nobody else gives.</summary>
     public static string PseudonymisedName(string path, string version) =>
-        WithSuffix(
-            ShownName(path), $"pseudonyms-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{path} {version}")))[..12]}");
+        WithSuffix(ShownName(path), $"pseudonyms-{HexDigest.Of($"{path} {version}", 12)}");
 
     /// <summary>The name under which a file was uploaded. A large text becomes several files: they share it.</summary>
     public static string ShownName(string path) => Suffix().Replace(path, DatasetFolders.Extension);

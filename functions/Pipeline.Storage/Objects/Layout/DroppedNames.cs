@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Storage;
@@ -13,8 +11,7 @@ internal static partial class DroppedNames
     public static bool Contains(string dataset) => Pattern().IsMatch(dataset);
 
     /// <summary>The name for one version of a table or a view.</summary>
-    public static string Of(string name, string version) =>
-        $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{name}/{version}")), 0, 6)}.{name}";
+    public static string Of(string name, string version) => $"{Prefix}{HexDigest.Of($"{name}/{version}", 12)}.{name}";
 
     [GeneratedRegex(@"\Apg_dropped_[0-9a-f]{12}\.")]
     private static partial Regex Pattern();

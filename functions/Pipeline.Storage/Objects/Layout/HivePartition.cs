@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text;
 
 namespace Pipeline.Storage;
@@ -7,6 +8,8 @@ namespace Pipeline.Storage;
 internal static class HivePartition
 {
     private const string NullFolder = "__HIVE_DEFAULT_PARTITION__";
+
+    private static readonly UTF8Encoding s_strictUtf8 = new(false, throwOnInvalidBytes: true);
 
     /// <summary>Whether a folder is a partition: one '=' with a key before it.</summary>
     public static bool IsPartition(string folder) => folder.IndexOf('=') is var at and > 0 && at == folder.LastIndexOf('=');
@@ -73,26 +76,12 @@ internal static class HivePartition
     private static string Unescape(string value)
     {
         if (!value.Contains('%')) return value;
-        var bytes = new List<byte>(value.Length);
-        Span<byte> encoded = stackalloc byte[4];
-        for (var i = 0; i < value.Length; i++)
-        {
-            if (value[i] == '%' && i + 2 < value.Length && char.IsAsciiHexDigit(value[i + 1]) && char.IsAsciiHexDigit(value[i + 2]))
-            {
-                bytes.Add(Convert.FromHexString(value.AsSpan(i + 1, 2))[0]);
-                i += 2;
-            }
-            else
-            {
-                var rune = Rune.GetRuneAt(value, i);
-                bytes.AddRange(encoded[..rune.EncodeToUtf8(encoded)]);
-                i += rune.Utf16SequenceLength - 1;
-            }
-        }
+        // A plus sign is no space here.
+        var escaped = s_strictUtf8.GetBytes(value.Replace("+", "%2B", StringComparison.Ordinal));
 
         try
         {
-            var text = new UTF8Encoding(false, throwOnInvalidBytes: true).GetString([.. bytes]);
+            var text = s_strictUtf8.GetString(WebUtility.UrlDecodeToBytes(escaped, 0, escaped.Length));
             return text.Contains('\0') ? throw new InvalidDataException("it contains an escaped NUL character") : text;
         }
         catch (DecoderFallbackException)

@@ -29,6 +29,17 @@ internal static class ObjectCopies
         await store.WriteAsync(container, target, content, WriteCondition.None, ct);
     }
 
+    /// <summary>Copies an object to a local file, and returns the path of that file.</summary>
+    /// <exception cref="ObjectNotFoundException">There is no such object.</exception>
+    public static async Task<string> DownloadAsync(
+        this IObjectStore store, string container, string path, string local, CancellationToken ct)
+    {
+        await using var content = await store.OpenReadAsync(container, path, ct);
+        await using var copy = File.Create(local);
+        await content.CopyToAsync(copy, ct);
+        return local;
+    }
+
     /// <inheritdoc cref="ICopyingStore.TryCopyAsync"/>
     public static Task<bool> TryCopyAsync(IObjectStore store, string container, string source, string target, CancellationToken ct) =>
         store is ICopyingStore copying ? copying.TryCopyAsync(container, source, target, ct) : Task.FromResult(false);

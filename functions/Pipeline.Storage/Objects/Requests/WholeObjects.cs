@@ -6,6 +6,11 @@ namespace Pipeline.Storage;
 /// <summary>Reads objects that fit into memory: those that the app itself writes, or whose length was looked at before.</summary>
 internal static class WholeObjects
 {
+    /// <summary>Looks up an object that must exist.</summary>
+    /// <exception cref="ObjectNotFoundException">There is none.</exception>
+    public static async Task<ObjectInfo> GetAsync(this IObjectStore store, string container, string path, CancellationToken ct) =>
+        await store.FindAsync(container, path, ct) ?? throw new ObjectNotFoundException(container, path);
+
     /// <summary>All bytes of an object.</summary>
     /// <exception cref="ObjectNotFoundException">There is none.</exception>
     public static async Task<byte[]> ReadAllAsync(this IObjectStore store, string container, string path, CancellationToken cancellationToken)
@@ -71,11 +76,19 @@ internal static class WholeObjects
     }
 
     /// <summary>All bytes of an object; null where there is none.</summary>
-    public static async Task<byte[]?> TryReadAllAsync(this IObjectStore store, string container, string path, CancellationToken cancellationToken)
+    public static Task<byte[]?> TryReadAllAsync(this IObjectStore store, string container, string path, CancellationToken ct) =>
+        OrNullAsync(store.ReadAllAsync(container, path, ct));
+
+    /// <summary>An object as JSON with the web's defaults, in one request; null where there is none.</summary>
+    /// <exception cref="DamagedObjectException">The object is something else.</exception>
+    public static Task<T?> TryReadJsonAsync<T>(this IObjectStore store, string container, string path, CancellationToken ct)
+        where T : class => OrNullAsync(store.ReadJsonAsync<T>(container, path, JsonSerializerOptions.Web, ct));
+
+    private static async Task<T?> OrNullAsync<T>(Task<T> reading) where T : class
     {
         try
         {
-            return await store.ReadAllAsync(container, path, cancellationToken);
+            return await reading;
         }
         catch (ObjectNotFoundException)
         {

@@ -118,7 +118,7 @@ public sealed class DeltaLogTests : IDisposable
     {
         _t.Bed.Add("t/a.parquet", "select 10 as \"Order ID\"");
         var settings = new Dictionary<string, string?> { ["delta.columnMapping.mode"] = "name" };
-        settings[own ? TableRules.OfPipeline : "owner"] = "true";
+        settings[own ? DeltaMetadata.OfPipeline : "owner"] = "true";
         var schema = DeltaSchema.Write(ColumnMapping.AssignIds([DeltaColumn.Of("Order ID", "DOUBLE")], settings));
         var file = await _t.Store.FindAsync(DatasetFolders.Container, "t/a.parquet", default);
         await _t.Bed.Get<DatasetListing>().Log.Committer.TryCommitAsync("t", null, "WRITE",

@@ -84,7 +84,7 @@ public sealed class TableRulesTests : IDisposable
 
     [Theory]
     [InlineData("owner")]
-    [InlineData(TableRules.OfPipeline)]
+    [InlineData(DeltaMetadata.OfPipeline)]
     public async Task Column_ThatWasDroppedUnderMapping_CannotBeAddedAgain(string creator)
     {
         var settings = new Dictionary<string, string?> { ["delta.columnMapping.mode"] = "name", [creator] = "true" };
@@ -135,7 +135,7 @@ public sealed class TableRulesTests : IDisposable
     [InlineData("domainMetadata", 0)]
     public async Task Vacuum_OfAnOwnTable_RunsOnlyIfAllItsFeaturesAreKnown(string feature, int deleted)
     {
-        await CreateAsync([s_sku], "select 1 as sku", new() { [TableRules.OfPipeline] = "true" });
+        await CreateAsync([s_sku], "select 1 as sku", new() { [DeltaMetadata.OfPipeline] = "true" });
         await _t.DeleteFileAsync("first.parquet");
         await CommitAsync(new DeltaAction { Protocol = new DeltaProtocol { MinWriterVersion = 7, WriterFeatures = [feature] } });
         var later = new DatasetListing(_t.Store, new FakeTimeProvider(DateTimeOffset.UtcNow.AddDays(30)));
@@ -152,7 +152,7 @@ public sealed class TableRulesTests : IDisposable
     [InlineData("delta.logRetentionDuration", "interval 20 days", false)]
     public async Task LogCleanup_AfterAMonth_FollowsTheTablesSettings(string setting, string value, bool isRetained)
     {
-        await CreateAsync([s_sku], rows: null, new() { [TableRules.OfPipeline] = "true", [setting] = value });
+        await CreateAsync([s_sku], rows: null, new() { [DeltaMetadata.OfPipeline] = "true", [setting] = value });
         await CommitAsync(new DeltaAction { Txn = new DeltaTransaction { AppId = "other" } });
         var table = await _t.TableAsync();
         var large = new DeltaSnapshot("t", table.Version, table.CommittedAt, new DeltaState(table)) { LogBytes = long.MaxValue };

@@ -42,9 +42,7 @@ internal static class OriginParts
             json[Rows] = part.Rows;
             return json;
         });
-        return store.WriteAsync(
-            DatasetFolders.Container, FileOrigin.ListOf(dataset, path), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(list)),
-            WriteCondition.None, ct);
+        return store.WriteJsonAsync(DatasetFolders.Container, DatasetFolders.OriginsOf(dataset, path), list, null, ct);
     }
 
     /// <summary>Tags a new file by its list.</summary>

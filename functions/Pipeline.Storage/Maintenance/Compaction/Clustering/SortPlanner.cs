@@ -79,21 +79,16 @@ internal sealed class SortPlanner(DatasetCatalog catalog, DeltaSnapshot table, C
 
     private long BytesOf(long stored, long rows) => Math.Max(stored, rows * _columns.Count * MinBytesPerValue);
 
-    private async Task<Source[]> OpenAsync(List<DeltaAdd> files, CancellationToken ct)
+    private Task<Source[]> OpenAsync(List<DeltaAdd> files, CancellationToken ct) =>
+        Concurrent.SelectAsync(files, ParallelReads, OpenAsync, ct);
+
+    private async Task<Source> OpenAsync(DeltaAdd file, CancellationToken ct)
     {
-        var sources = new Source[files.Count];
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
-        await Parallel.ForAsync(0, files.Count, parallel, async (i, token) =>
-        {
-            var file = files[i];
-            List<Piece> pieces = DeltaStatistics.Rows(file.Stats) is { } rows && BytesOf(file) <= _taskBytes
-                ? [new(null, rows, BytesOf(file))]
-                : [.. (await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(table.Dataset, file), token)).RowGroups.Select((group, at) =>
-                    new Piece(at, group.Rows, BytesOf(group.Chunks.Sum(chunk => chunk.CompressedBytes), group.Rows)))];
-            var parts = await OriginParts.ReadAsync(catalog.Store, table.Dataset, file, token);
-            sources[i] = new Source(file, pieces, parts.ConvertAll(part => part.Part));
-        });
-        return sources;
+        List<Piece> pieces = DeltaStatistics.Rows(file.Stats) is { } rows && BytesOf(file) <= _taskBytes ? [new(null, rows, BytesOf(file))]
+            : [.. (await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(table.Dataset, file), ct)).RowGroups.Select((group, at) =>
+                new Piece(at, group.Rows, BytesOf(group.Chunks.Sum(chunk => chunk.CompressedBytes), group.Rows)))];
+        var parts = await OriginParts.ReadAsync(catalog.Store, table.Dataset, file, ct);
+        return new Source(file, pieces, parts.ConvertAll(part => part.Part));
     }
 
     private SortPlan Plan(List<Source> sources)

@@ -25,7 +25,7 @@ internal sealed class SortTasks(DatasetCatalog catalog, ParquetFetcher fetcher, 
     {
         using var folder = TaskFolder.Create();
         var numbers = sort.Parts.Index().ToDictionary(part => part.Item, part => SqlText.Number(part.Index));
-        var fetched = await ForEachAsync(run.Inputs, async (input, token) =>
+        var fetched = await Concurrent.SelectAsync(run.Inputs, ParallelFetches, async (input, token) =>
         {
             var source = sources[input.Source];
             var file = (await catalog.LoadAsync(DatasetCatalog.SnapshotOf(table, [source]).Files, token))[0];
@@ -58,15 +58,16 @@ internal sealed class SortTasks(DatasetCatalog catalog, ParquetFetcher fetcher, 
     /// <exception cref="ObjectNotFoundException">A run is missing.</exception>
     public async Task<ObjectInfo> WriteRangeAsync(string dataset, SortPlan sort, int range, CancellationToken ct)
     {
-        var runs = await ForEachAsync(sort.Runs, async (run, token) =>
-            await catalog.Store.FindAsync(DatasetFolders.Container, run.Path, token) is { } file
-                ? new DatasetFile(file, [], await catalog.Footers.ReadAsync(file, token))
-                : throw new ObjectNotFoundException(DatasetFolders.Container, run.Path), ct);
+        var runs = await Concurrent.SelectAsync(sort.Runs, ParallelFetches, async (run, token) =>
+        {
+            var file = await catalog.Store.GetAsync(DatasetFolders.Container, run.Path, token);
+            return new DatasetFile(file, [], await catalog.Footers.ReadAsync(file, token));
+        }, ct);
         var keys = KeyRange.Of([.. runs.Select(run => run.Footer)], range, sort.Targets.Count);
         var slices = runs.Select(run => run.Slice(RunColumns(sort)) with { RowGroups = keys.RowGroupsIn(run.Footer) })
             .Where(slice => slice.RowGroups.Count > 0).ToList();
         using var folder = TaskFolder.Create();
-        var fetched = await ForEachAsync(slices, (slice, token) => fetcher.FetchAsync(slice, folder, token), ct);
+        var fetched = await Concurrent.SelectAsync(slices, ParallelFetches, (slice, token) => fetcher.FetchAsync(slice, folder, token), ct);
 
         var path = folder.File("range.parquet");
         using var session = Compaction.OpenSession(folder, time);
@@ -104,15 +105,6 @@ internal sealed class SortTasks(DatasetCatalog catalog, ParquetFetcher fetcher, 
 
     private static string Key(SortPlan sort) =>
         Ordering.Place(sort.Keys.Select(NameOf).Append("id").Select(key => (key, "ASC NULLS LAST")));
-
-    private static async Task<TResult[]> ForEachAsync<T, TResult>(
-        IReadOnlyList<T> items, Func<T, CancellationToken, Task<TResult>> work, CancellationToken ct)
-    {
-        var results = new TResult[items.Count];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFetches, CancellationToken = ct };
-        await Parallel.ForAsync(0, items.Count, options, async (i, token) => results[i] = await work(items[i], token));
-        return results;
-    }
 
     private async Task<ObjectInfo> CommitAsync(string path, string local, CancellationToken ct)
     {
