@@ -21,11 +21,9 @@ public static class ObjectName
 
     private static readonly SearchValues<char> s_refused = SearchValues.Create("<>:\"|?*\\");
 
-    private static readonly string[] s_deviceNames =
-    [
-        "CON", "PRN", "AUX", "NUL", "CONIN$", "CONOUT$",
-        .. Enumerable.Range(0, 10).SelectMany(n => new[] { $"COM{n}", $"LPT{n}" }),
-    ];
+    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> s_deviceNames = new HashSet<string>(
+        ["CON", "PRN", "AUX", "NUL", "CONIN$", "CONOUT$", .. Enumerable.Range(0, 10).SelectMany(n => new[] { $"COM{n}", $"LPT{n}" })],
+        StringComparer.OrdinalIgnoreCase).GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>Checks a container's name: 3 to 63 lower-case letters, digits and single hyphens, none at either end.</summary>
     /// <exception cref="InvalidObjectNameException">It is another name; the message says what is wrong with it.</exception>
@@ -119,13 +117,7 @@ public static class ObjectName
             return $"its segment '{segment[..20]}…' is longer than {MaxSegmentBytes} bytes";
 
         var stem = segment.AsSpan(0, segment.IndexOf('.') is var dot and >= 0 ? dot : segment.Length).TrimEnd(' ');
-        foreach (var device in s_deviceNames)
-        {
-            if (stem.Equals(device, StringComparison.OrdinalIgnoreCase))
-                return $"its segment '{segment}' is a reserved device name on Windows";
-        }
-
-        return null;
+        return s_deviceNames.Contains(stem) ? $"its segment '{segment}' is a reserved device name on Windows" : null;
     }
 
     private static string? CharacterFault(string segment)

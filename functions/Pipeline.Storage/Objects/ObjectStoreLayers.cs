@@ -12,10 +12,13 @@ public static class ObjectStoreLayers
     }
 
     /// <summary>The outermost layer of a kind; null if the store has none.</summary>
-    internal static T? Layer<T>(this IObjectStore store) where T : class =>
-        store as T ?? (store as IObjectStoreLayer)?.Inner.Layer<T>();
+    internal static T? Layer<T>(this IObjectStore store) where T : class
+    {
+        while (store is IObjectStoreLayer layer and not T) store = layer.Inner;
+        return store as T;
+    }
 
     /// <summary>The store beneath all layers that has a container, of which an app with two accounts has two.</summary>
     internal static IObjectStore AccountOf(this IObjectStore store, string container) =>
-        store.Innermost() is TwoAccountObjectStore two ? two.Of(container).AccountOf(container) : store.Innermost();
+        store.Innermost() is TwoAccountObjectStore two ? two.Of(container).Innermost() : store.Innermost();
 }

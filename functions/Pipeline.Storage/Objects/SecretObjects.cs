@@ -37,10 +37,7 @@ internal static class SecretObjects
         IObjectStore store, string container, string about, string path, ReadOnlyMemory<byte> content, WriteCondition condition, CancellationToken ct)
     {
         if (store.Innermost() is DirectoryObjectStore && store.LocalPath(container, Marker) is null)
-        {
-            using var text = new MemoryStream(Encoding.UTF8.GetBytes(about));
-            await store.WriteAsync(container, Marker, text, WriteCondition.None, ct);
-        }
+            await store.WriteAsync(container, Marker, new MemoryStream(Encoding.UTF8.GetBytes(about)), WriteCondition.None, ct);
 
         using var stream = new MemoryStream(content.ToArray());
         return await store.WriteAsync(container, path, stream, condition, ct);

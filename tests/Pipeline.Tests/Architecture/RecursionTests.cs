@@ -33,7 +33,7 @@ public sealed partial class RecursionTests
         "ExportHandler", "InsertTarget.PlanChangeAsync", "SinkTarget",
 
         // They follow what the app's code has made: schemas, types, commands, exceptions, stages and sub-orchestrations.
-        "AppAccounts.Explain", "BatchTaskRunner.WithLostAsync", "BlobObjectStore.IsOfService", "BlobVersions.Account", "Candidates.AddTo",
+        "AppAccounts.Explain", "BatchTaskRunner.WithLostAsync", "BlobObjectStore.IsOfService", "Candidates.AddTo",
         "ClientSchemas", "EngineErrors.Cause", "EngineFailures.Details", "FolderListing.Find", "FooterGuard.CopyStruct",
         "FunctionCatalog.Readable",
         "JsonInputContext.ToEngine", "ProtocolFailures", "PurgeRequest.Purge", "RewindPlan.Make", "RewindRequest.All",

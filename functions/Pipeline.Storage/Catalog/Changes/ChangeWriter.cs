@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -43,7 +42,7 @@ internal sealed class ChangeWriter(
         session.AddTable(new TableSchema("changes", [new(MetadataColumns.RowId, "BIGINT")]), changes);
         session.Confine();
         var sql = $"SELECT DISTINCT {s_rowId} >> {MetadataColumns.RowBits} FROM changes WHERE {s_rowId} IS NOT NULL ORDER BY 1";
-        return (await session.RunAsync(sql, Numbers, ct)).ConvertAll(number => (int)number);
+        return (await session.RunAsync(sql, RowOrigins.ReadNumbers, ct)).ConvertAll(number => (int)number);
     }
 
     /// <summary>Writes the files. Calling another writer with the same arguments reuses them.</summary>
@@ -132,7 +131,7 @@ internal sealed class ChangeWriter(
             {
                 var sql = $"SELECT DISTINCT {s_rowId} - {MetadataColumns.FirstRowId(number)} FROM {own} WHERE \"$leaves\" ORDER BY 1";
                 add = await FileOrigin.CutAsync(
-                    store, table.Dataset, add, source, hasParts ? await session.RunAsync(sql, Numbers, ct) : [], ct);
+                    store, table.Dataset, add, source, hasParts ? await session.RunAsync(sql, RowOrigins.ReadNumbers, ct) : [], ct);
             }
 
             _added.Add(AddedRows.AsRewrite(add, source));
@@ -181,11 +180,4 @@ internal sealed class ChangeWriter(
 
     private static string InRange(int first, int last) =>
         $"{s_rowId} >= {MetadataColumns.FirstRowId(first)} AND {s_rowId} < {MetadataColumns.FirstRowId(last + 1)}";
-
-    private static List<long> Numbers(DbDataReader reader)
-    {
-        var numbers = new List<long>();
-        while (reader.Read()) numbers.Add(reader.GetInt64(0));
-        return numbers;
-    }
 }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Pipeline.Sql;
 using Pipeline.Storage.NetCdf;
 
@@ -44,6 +45,14 @@ internal static class RowOrigins
         if (!hasParts) return [(AsUploaded(own), 0)];
         var parts = await FileOrigin.ReadAsync<UploadPart>(store, dataset, new DeltaAdd { Path = DeltaPath.FromObject(dataset, path) }, ct);
         return [.. parts.Select(part => (AsUploaded(part.Name ?? own), part.Rows))];
+    }
+
+    /// <summary>Reads a query's result that is a list of the numbers of rows or files.</summary>
+    public static List<long> ReadNumbers(DbDataReader reader)
+    {
+        var numbers = new List<long>();
+        while (reader.Read()) numbers.Add(reader.GetInt64(0));
+        return numbers;
     }
 
     /// <summary>The name under which a file was delivered. A converted one is stored as <c>NAME.csv.parquet</c>.</summary>

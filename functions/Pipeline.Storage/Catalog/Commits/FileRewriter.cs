@@ -123,22 +123,9 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers, Sem
         return await ReadingAsync(slice.Path, () => session.RunAsync(sql, reader => reader.Read(), ct));
     }
 
-    private static List<List<int>> Parts(ParquetFooter footer, long maxBytes)
-    {
-        var (parts, bytes) = (new List<List<int>> { new() }, 0L);
-        foreach (var (index, group) in footer.RowGroups.Index())
-        {
-            var size = group.Chunks.Sum(chunk => chunk.CompressedBytes);
-            if (parts[^1].Count > 0 && size > maxBytes - bytes)
-            {
-                parts.Add([]);
-                bytes = 0;
-            }
-            parts[^1].Add(index);
-            bytes += size;
-        }
-        return parts;
-    }
+    private static List<List<int>> Parts(ParquetFooter footer, long maxBytes) => footer.RowGroups.Count == 0 ? [[]] : Batches.Of(
+        Enumerable.Range(0, footer.RowGroups.Count), index => footer.RowGroups[index].Chunks.Sum(chunk => chunk.CompressedBytes),
+        (bytes, next) => next > maxBytes - bytes, maxItems: int.MaxValue);
 
     private Task<DeltaAdd> RewriteAsync(
         string dataset, DeltaAdd file, FileSchema schema, List<int> rowGroups, IReadOnlyList<(long, long)>? rows,

@@ -8,7 +8,7 @@ namespace Pipeline.Storage;
 /// Writes a CHECK as a Delta constraint, which other engines evaluate in their own dialect. Only what means the same there is written:
 /// no division, no implicit cast between strings and numbers, no escapes.
 /// </summary>
-internal sealed partial class PortableCheck
+internal sealed partial class PortableCheck(SqlParser parser, IReadOnlyList<ColumnSchema> columns)
 {
     private static readonly Dictionary<string, string> s_comparisons = new()
     {
@@ -19,15 +19,6 @@ internal sealed partial class PortableCheck
         ["COMPARE_GREATERTHAN"] = ">",
         ["COMPARE_GREATERTHANOREQUALTO"] = ">=",
     };
-
-    private readonly SqlParser _parser;
-    private readonly IReadOnlyList<ColumnSchema> _columns;
-
-    private PortableCheck(SqlParser parser, IReadOnlyList<ColumnSchema> columns)
-    {
-        _parser = parser;
-        _columns = columns;
-    }
 
     private enum Kind
     {
@@ -53,7 +44,7 @@ internal sealed partial class PortableCheck
         return node.Text("class") switch
         {
             "COLUMN_REF" when node.Texts("column_names") is [var name] => Column(name),
-            "CONSTANT" => Literal(_parser.PrintExpression(node)),
+            "CONSTANT" => Literal(parser.PrintExpression(node)),
             "CAST" => Cast(Write(node.Object("child")!), node),
             "COMPARISON" when s_comparisons.TryGetValue(node.Type(), out var sign) =>
                 Compare(Operands(node, "left", "right"), terms => $"{terms[0]} {sign} {terms[1]}"),
@@ -69,7 +60,7 @@ internal sealed partial class PortableCheck
 
     private Term Column(string name)
     {
-        if (_columns.FirstOrDefault(own => NameScope.Same(own.Name, name)) is not { } column || !PlainName().IsMatch(name))
+        if (columns.FirstOrDefault(own => NameScope.Same(own.Name, name)) is not { } column || !PlainName().IsMatch(name))
             return Term.None;
         return new Term($"`{column.Name}`", DuckDbType.Parse(column.Type).Name switch
         {
@@ -92,7 +83,7 @@ internal sealed partial class PortableCheck
     private Term Cast(Term value, JsonObject node)
     {
         if (value.Kind == Kind.Other) return value;
-        return CastType().Match(_parser.PrintExpression(node)).Groups[1].Value.ToUpperInvariant() switch
+        return CastType().Match(parser.PrintExpression(node)).Groups[1].Value.ToUpperInvariant() switch
         {
             "BOOLEAN" when value.Sql is "'t'" or "'f'" => new Term(value.Sql == "'t'" ? "true" : "false", Kind.Boolean),
             "DATE" when AsDate(value) is { Kind: Kind.Date } date => date,

@@ -13,21 +13,13 @@ internal static class ViewFiles
     /// <summary>Creates a view, or replaces it. Returns false if another one is in the way.</summary>
     public static async Task<bool> TryWriteAsync(IObjectStore store, string name, ViewDefinition view, bool replaces, CancellationToken ct)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(view, JsonSerializerOptions.Web);
-        try
-        {
-            var condition = replaces ? WriteCondition.None : WriteCondition.IfAbsent;
-            await new ViewIndex(store).AddViewAsync(name, ct);
-            await new DatasetNames(store).CreateAsync(
-                name, () =>
-                    store.WriteAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), new MemoryStream(json), condition, ct), ct);
-            return true;
-        }
-        catch (ConditionFailedException)
-        {
-            // An earlier attempt may have written it.
-            return (await store.TryReadAllAsync(DatasetFolders.Container, DatasetFolders.ViewOf(name), ct)).AsSpan().SequenceEqual(json);
-        }
+        var (path, json) = (DatasetFolders.ViewOf(name), JsonSerializer.SerializeToUtf8Bytes(view, JsonSerializerOptions.Web));
+        var condition = replaces ? WriteCondition.None : WriteCondition.IfAbsent;
+        await new ViewIndex(store).AddViewAsync(name, ct);
+        var written = await new DatasetNames(store).CreateAsync(
+            name, () => store.TryWriteAsync(DatasetFolders.Container, path, json, condition, ct), ct);
+        // An earlier attempt may have written the view.
+        return written is not null || (await store.TryReadAllAsync(DatasetFolders.Container, path, ct)).AsSpan().SequenceEqual(json);
     }
 
     /// <summary>Whether a name has this view.</summary>

@@ -79,19 +79,8 @@ internal static class CompactionPlanner
     private static IEnumerable<List<DeltaAdd>> Pack(IEnumerable<DeltaAdd> files, CompactionOptions options)
     {
         var small = files.Where(file => file.Size < options.TargetBytes / 2).ToList();
-        var (packs, bytes) = (new List<List<DeltaAdd>>(), 0L);
-        foreach (var file in small.Count >= options.MinFiles ? small : [])
-        {
-            if (packs.Count == 0 || bytes >= options.TargetBytes || packs[^1].Count == options.MaxFiles)
-            {
-                packs.Add([]);
-                bytes = 0;
-            }
-
-            packs[^1].Add(file);
-            bytes += file.Size;
-        }
-
-        return packs.Where(pack => pack.Count > 1);
+        if (small.Count < options.MinFiles) return [];
+        return Batches.Of(small, file => file.Size, (bytes, _) => bytes >= options.TargetBytes, options.MaxFiles)
+            .Where(pack => pack.Count > 1);
     }
 }

@@ -27,16 +27,9 @@ public sealed class DatasetCompactor(
         ArgumentNullException.ThrowIfNull(options);
         if (await FindPlanAsync(dataset, id, ct) is { } made) return made;
         var plan = await CompactionPlanner.PlanAsync(catalog, await tables.FindAsync(dataset, ct), id, options, scope, ct);
-        try
-        {
-            if (plan.Files.Count > 0)
-                await CompactionFiles.WriteAsync(store, CompactionFiles.Plan(dataset, id), plan, WriteCondition.IfAbsent, ct);
+        if (plan.Files.Count == 0 || await CompactionFiles.TryCreateAsync(store, CompactionFiles.Plan(dataset, id), plan, ct) is not null)
             return plan;
-        }
-        catch (ConditionFailedException)
-        {
-            return await FindPlanAsync(dataset, id, ct) ?? new CompactionPlan([]); // Another attempt was quicker.
-        }
+        return await FindPlanAsync(dataset, id, ct) ?? new CompactionPlan([]); // Another attempt was quicker.
     }
 
     /// <summary>Writes one of the sorted runs.</summary>

@@ -19,7 +19,7 @@ internal sealed class SubjectFiles(IObjectStore store, FooterReader footers, Par
 
     /// <summary>The numbers of these rows among those that count, ascending.</summary>
     public Task<List<long>> NumbersAsync(DatasetFile file, TableSchema schema, SubjectSql sql, CancellationToken ct) =>
-        ReadAsync(file, schema, sql.Columns, NumbersSql(sql), ReadNumbers, ct);
+        ReadAsync(file, schema, sql.Columns, NumbersSql(sql), RowOrigins.ReadNumbers, ct);
 
     /// <summary>Copies the rows as lines of JSON.</summary>
     public Task<long> CopyAsync(DatasetFile file, TableSchema schema, SubjectSql sql, TextWriter rows, CancellationToken ct) =>
@@ -61,7 +61,7 @@ internal sealed class SubjectFiles(IObjectStore store, FooterReader footers, Par
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { MemoryLimitBytes = Memory });
         // As they are stored: whoever wrote them knows their types.
         session.Execute($"CREATE VIEW {Table} AS FROM read_parquet({SqlText.File(local)}, hive_partitioning = false)");
-        var numbers = await session.RunAsync(NumbersSql(sql), ReadNumbers, ct);
+        var numbers = await session.RunAsync(NumbersSql(sql), RowOrigins.ReadNumbers, ct);
         if (numbers.Count > 0) await session.RunAsync($"COPY (FROM {Table} WHERE NOT {sql.Condition}) TO {SqlText.Literal(target)} (FORMAT parquet, COMPRESSION zstd)", _ => true, ct);
         return numbers;
     }
@@ -78,13 +78,6 @@ internal sealed class SubjectFiles(IObjectStore store, FooterReader footers, Par
     private static string CopySql(SubjectSql sql) => $"SELECT CAST(to_json({Table}) AS VARCHAR) FROM {Table} WHERE {sql.Condition}";
 
     private static string NumbersSql(SubjectSql sql) => $"SELECT n FROM (SELECT row_number() OVER () - 1 AS n, {sql.Condition} AS hit FROM {Table}) WHERE hit ORDER BY n";
-
-    private static List<long> ReadNumbers(DbDataReader reader)
-    {
-        var numbers = new List<long>();
-        while (reader.Read()) numbers.Add(reader.GetInt64(0));
-        return numbers;
-    }
 
     private static long ReadCount(DbDataReader reader) => reader.Read() ? reader.GetInt64(0) : 0;
 

@@ -62,13 +62,15 @@ internal sealed partial record SubjectSql(string Condition, IReadOnlyList<Column
 
     private static (ColumnSchema Column, string Expression, DuckDbType Type)? Find(string name, IReadOnlyList<ColumnSchema> columns)
     {
-        if (columns.FirstOrDefault(c => Same(c.Name, name)) is { } whole) return (whole, SqlText.Name(whole.Name), DuckDbType.Parse(whole.Type));
+        if (columns.FirstOrDefault(c => NameScope.Same(c.Name, name)) is { } whole)
+            return (whole, SqlText.Name(whole.Name), DuckDbType.Parse(whole.Type));
         var path = name.Split('.');
-        if (path.Length < 2 || columns.FirstOrDefault(c => Same(c.Name, path[0])) is not { } column) return null;
+        if (path.Length < 2 || columns.FirstOrDefault(c => NameScope.Same(c.Name, path[0])) is not { } column) return null;
         var (expression, type) = (SqlText.Name(column.Name), DuckDbType.Parse(column.Type));
         foreach (var step in path[1..])
         {
-            if (type.Name != "STRUCT" || type.Children.FirstOrDefault(c => Same(c.Field, step)) is not { Field: { } field, Type: { } inner }) return null;
+            if (type.Name != "STRUCT" || type.Children.FirstOrDefault(c => NameScope.Same(c.Field!, step))
+                is not { Field: { } field, Type: { } inner }) return null;
             (expression, type) = ($"struct_extract({expression}, {SqlText.Literal(field)})", inner);
         }
 
@@ -106,8 +108,6 @@ internal sealed partial record SubjectSql(string Condition, IReadOnlyList<Column
         // Null where it is too large for the type.
         string Cast(string text) => $"TRY_CAST({SqlText.Literal(text)} AS {type.Text})";
     }
-
-    private static bool Same(string? a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 
     [GeneratedRegex(@"^([+-]?[0-9]{1,39})(?:\.0*)?$")]
     private static partial Regex WholeNumber();

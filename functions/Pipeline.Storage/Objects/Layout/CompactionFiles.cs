@@ -46,10 +46,10 @@ internal static partial class CompactionFiles
         }
     }
 
-    /// <summary>Writes a document.</summary>
-    /// <exception cref="ConditionFailedException">The condition does not hold.</exception>
-    public static async Task WriteAsync<T>(IObjectStore store, string path, T value, WriteCondition condition, CancellationToken ct) =>
-        await store.WriteJsonAsync(DatasetFolders.Container, path, value, s_json, ct, condition);
+    /// <summary>Writes a document; null if the path has one already.</summary>
+    public static Task<ObjectInfo?> TryCreateAsync<T>(IObjectStore store, string path, T value, CancellationToken ct) =>
+        store.TryWriteAsync(
+            DatasetFolders.Container, path, JsonSerializer.SerializeToUtf8Bytes(value, s_json), WriteCondition.IfAbsent, ct);
 
     [GeneratedRegex(@"(?:^|/)(?<series>[^/]+)\.compacted-[0-9a-f]{12}-[0-9]{4,}\.parquet$")]
     private static partial Regex CompactedName();

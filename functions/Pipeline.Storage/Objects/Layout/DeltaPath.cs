@@ -51,11 +51,8 @@ internal static partial class DeltaPath
         var match = LogFile().Match(path);
         if (!match.Success || !long.TryParse(match.Groups["version"].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var version))
             return null;
-        if (!match.Groups["checkpoint"].Success)
-            return new DeltaLogFile(path, version, IsCheckpoint: false, 1, 1);
-        return match.Groups["part"].Success
-            ? new DeltaLogFile(path, version, IsCheckpoint: true, int.Parse(match.Groups["part"].Value, CultureInfo.InvariantCulture), int.Parse(match.Groups["parts"].Value, CultureInfo.InvariantCulture))
-            : new DeltaLogFile(path, version, IsCheckpoint: true, 1, 1);
+        var parts = match.Groups["parts"] is { Success: true } count ? int.Parse(count.Value, CultureInfo.InvariantCulture) : 1;
+        return new DeltaLogFile(path, version, IsCheckpoint: match.Groups["checkpoint"].Success, parts);
     }
 
     /// <summary>The first version that a checksum file or a compacted log describes; null for other objects.</summary>
@@ -78,7 +75,7 @@ internal static partial class DeltaPath
     public static string FromObject(string dataset, string path) =>
         string.Join('/', path[(dataset.Length + 1)..].Split('/').Select(segment => Uri.EscapeDataString(segment).Replace("%3D", "=", StringComparison.Ordinal)));
 
-    [GeneratedRegex(@"/_delta_log/(?<version>[0-9]{20})(?:\.(?<checkpoint>checkpoint)(?:\.(?<part>[0-9]{10})\.(?<parts>[0-9]{10})|\.[0-9a-fA-F-]{36})?\.(?:parquet|json)|\.json)$")]
+    [GeneratedRegex(@"/_delta_log/(?<version>[0-9]{20})(?:\.(?<checkpoint>checkpoint)(?:\.[0-9]{10}\.(?<parts>[0-9]{10})|\.[0-9a-fA-F-]{36})?\.(?:parquet|json)|\.json)$")]
     private static partial Regex LogFile();
 
     [GeneratedRegex(@"/_delta_log/(?<version>[0-9]{20})\.(?:crc|[0-9]{20}\.compacted\.json)$")]
@@ -92,9 +89,8 @@ internal static partial class DeltaPath
 /// <param name="Path">Its path in the container of datasets.</param>
 /// <param name="Version">The table's version.</param>
 /// <param name="IsCheckpoint">Whether it is a checkpoint.</param>
-/// <param name="Part">Which part, from 1.</param>
 /// <param name="Parts">How many parts there are.</param>
-internal sealed record DeltaLogFile(string Path, long Version, bool IsCheckpoint, int Part, int Parts);
+internal sealed record DeltaLogFile(string Path, long Version, bool IsCheckpoint, int Parts);
 
 /// <summary>A table's log cannot be read.</summary>
 /// <param name="dataset">The table.</param>

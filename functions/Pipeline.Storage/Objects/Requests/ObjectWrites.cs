@@ -5,11 +5,10 @@ namespace Pipeline.Storage;
 /// <summary>Writes objects from memory, and objects that other writers may be writing too.</summary>
 internal static class ObjectWrites
 {
-    /// <exception cref="ConditionFailedException">The condition does not hold.</exception>
+    /// <summary>Writes JSON, whatever the path has.</summary>
     public static Task<ObjectInfo> WriteJsonAsync<T>(
-        this IObjectStore store, string container, string path, T value, JsonSerializerOptions? options, CancellationToken ct,
-        WriteCondition condition = default) =>
-        store.WriteAsync(container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, options)), condition, ct);
+        this IObjectStore store, string container, string path, T value, JsonSerializerOptions? options, CancellationToken ct) =>
+        store.WriteAsync(container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, options)), WriteCondition.None, ct);
 
     /// <summary>Writes JSON with the web's defaults; null if the condition does not hold.</summary>
     public static Task<ObjectInfo?> TryWriteJsonAsync<T>(

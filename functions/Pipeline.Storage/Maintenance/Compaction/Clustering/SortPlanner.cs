@@ -95,18 +95,7 @@ internal sealed class SortPlanner(DatasetCatalog catalog, DeltaSnapshot table, C
     {
         var (first, parts) = (sources[0].File, sources.SelectMany(source => source.Parts).Distinct().ToList());
         var pieces = sources.SelectMany((source, number) => source.Pieces.Select(piece => (Number: number, Piece: piece))).ToList();
-        var (runs, bytes) = (new List<List<(int Number, Piece Piece)>>(), 0L);
-        foreach (var piece in pieces)
-        {
-            if (runs.Count == 0 || bytes + piece.Piece.Bytes > _taskBytes || runs[^1].Count == options.MaxFiles)
-            {
-                runs.Add([]);
-                bytes = 0;
-            }
-
-            runs[^1].Add(piece);
-            bytes += piece.Piece.Bytes;
-        }
+        var runs = Batches.Of(pieces, piece => piece.Piece.Bytes, (bytes, next) => bytes + next > _taskBytes, options.MaxFiles);
 
         var rows = pieces.Sum(piece => piece.Piece.Rows);
         var ranges = Math.Max(MinRanges(sources.Sum(source => source.Bytes)), Math.Min(rows / MinRowsPerRange, MaxRangesFor(parts.Count)));
