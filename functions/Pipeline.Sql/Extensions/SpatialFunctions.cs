@@ -21,6 +21,7 @@ internal static class SpatialFunctions
         ["st_point"] = PointText,
         ["st_makepoint"] = PointText,
         ["st_geomfromtext"] = Validated,
+        ["st_geomfromgeojson"] = FromGeoJson,
         ["st_x"] = (string point) => AsPoint(point).Coordinate?.X,
         ["st_y"] = (string point) => AsPoint(point).Coordinate?.Y,
         ["st_contains"] = (string outer, string inner) => Parse(outer).Contains(Parse(inner).Geometry),
@@ -47,6 +48,13 @@ internal static class SpatialFunctions
         return text;
     }
 
+    private static string? FromGeoJson(string json)
+    {
+        if (s_parsed.Value!.Converted.TryGetValue(json, out var known)) return known;
+        if (GeoJson.ToWkt(json) is not { } text) return null;
+        return Parse(text).Geometry is Point ? text : CacheWithRoomFor(json.Length + text.Length).Converted[json] = text;
+    }
+
     private static double? Distance(string one, string other) =>
         (Parse(one).Geometry, Parse(other).Geometry) is ({ IsEmpty: false } from, { IsEmpty: false } to) ? from.Distance(to) : null;
 
@@ -68,9 +76,14 @@ internal static class SpatialFunctions
         EnsureIsOneGeometry(text);
         var geometry = PreparedGeometryFactory.Prepare(cache.Reader.Read(text));
         if (geometry.Geometry is Point) return geometry;
-        if (cache.Characters > MaxCachedCharacters) s_parsed.Value = cache = new Cache();
-        cache.Characters += text.Length;
-        return cache.Geometries[text] = geometry;
+        return CacheWithRoomFor(text.Length).Geometries[text] = geometry;
+    }
+
+    private static Cache CacheWithRoomFor(int characters)
+    {
+        if (s_parsed.Value!.Characters > MaxCachedCharacters) s_parsed.Value = new Cache();
+        s_parsed.Value.Characters += characters;
+        return s_parsed.Value;
     }
 
     // The reader ignores what follows the first geometry.
@@ -89,6 +102,9 @@ internal static class SpatialFunctions
         public WKTReader Reader { get; } = new();
 
         public Dictionary<string, IPreparedGeometry> Geometries { get; } = [];
+
+        /// <summary>The WKT of geometries, by their GeoJSON.</summary>
+        public Dictionary<string, string> Converted { get; } = [];
 
         public long Characters { get; set; }
     }

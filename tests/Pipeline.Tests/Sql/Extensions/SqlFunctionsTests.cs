@@ -38,6 +38,11 @@ public sealed class SqlFunctionsTests : IDisposable
         "-,-,- false,false,1.0 false,true,0.0 true,true,0.0")]
     [InlineData("select round(st_distancesphere('POINT(179 0)', 'POINT(-179 0)'), 2), st_x(st_point(1e-7, 0)), st_y('POINT EMPTY')",
         "222390.16,1e-07,-")]
+    [InlineData("""
+        select st_within(st_point(unnest([1, 3, 7]), 3), st_geomfromgeojson('{"type": "Feature", "geometry": {"type": "Polygon",
+            "coordinates": [[[0,0], [6,0], [6,6], [0,6], [0,0]], [[2,2], [4,2], [4,4], [2,4], [2,2]]]}}'::json))
+        """, "false false true")]
+    [InlineData("""select st_geomfromgeojson(unnest(['{"type": "Feature", "geometry": null}', null]))""", "- -")]
     [InlineData("select explode(test_words('a b'))", "a b")]
     [InlineData("select word_number, word, weight from test_tokens('x ''y\"')", "0,x,inf 1,'y\",1.0")]
     [InlineData("select nvl(null, 1), nvl2(null, 1, 2), size([1, 2]), array_join(sort_array(['b', 'a']), '+'), startswith('ab', 'a')",
