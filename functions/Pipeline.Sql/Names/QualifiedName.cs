@@ -23,6 +23,10 @@ internal sealed record QualifiedName(IReadOnlyList<NamePart> Parts)
 
     /// <summary>The dataset that it names where there is no search path.</summary>
     public string Dataset => SchemaNames.Join(Schema, Table);
+
+    /// <summary>Whether it is a column that is qualified by the name of a table, with or without that table's schema.</summary>
+    public bool IsColumnOf(QualifiedName table) =>
+        Parts.Count > 1 && Texts.SkipLast(1).SequenceEqual(table.Texts.TakeLast(Parts.Count - 1), StringComparer.OrdinalIgnoreCase);
 }
 
 /// <summary>What a statement does with a table that it names.</summary>

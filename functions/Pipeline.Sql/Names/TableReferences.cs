@@ -74,6 +74,7 @@ internal sealed partial class TableReferences
         }
 
         foreach (var cte in _queries.Shadowing) edits.AddRange(cte.Mentions.Select(mention => Replace(mention, $"{cte.Name} (CTE)")));
+        edits.AddRange(_queries.WindowTimes.Select(time => new Edit(time, _sql[time.Parts[^1].Start..time.End])));
         return Apply(edits.DistinctBy(edit => edit.Name.Start).OrderBy(edit => edit.Name.Start));
 
         bool KeepsFullName(QualifiedName name) => exposed.GetValueOrDefault(name.Table)?.Count > 1 && !bare.Contains(name.Table);

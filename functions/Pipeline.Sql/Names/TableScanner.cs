@@ -45,6 +45,9 @@ internal sealed class TableScanner
     /// <summary>The names with a dot in expressions. A final star is no part of one.</summary>
     public List<QualifiedName> Qualifiers { get; } = [];
 
+    /// <summary>The time columns of windows in FROM that are qualified by their table, which can have no alias there.</summary>
+    public List<QualifiedName> WindowTimes { get; } = [];
+
     /// <summary>The CTEs that would take the place of a table if that lost its schema.</summary>
     public HashSet<CteName> Shadowing { get; } = [];
 
@@ -128,8 +131,16 @@ internal sealed class TableScanner
         {
             // TUMBLE(clicks, time, …)
             Open("");
-            if (_tokens.AtName) Add(new TableReference(_tokens.QualifiedName()));
+            if (_tokens.AtName) ReadWindowTable();
         }
+    }
+
+    private void ReadWindowTable()
+    {
+        var table = _tokens.QualifiedName();
+        Add(new TableReference(table));
+        if (_tokens.Peek(2) != "." || !_tokens.Accept(",") || !_tokens.AtName) return;
+        if (_tokens.QualifiedName() is var time && time.IsColumnOf(table)) WindowTimes.Add(time);
     }
 
     private void Add(TableReference table)

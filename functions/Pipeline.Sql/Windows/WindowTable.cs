@@ -16,6 +16,7 @@ namespace Pipeline.Sql;
 internal sealed partial record WindowTable(string Function, string Table, string Time, long Step, long Size, long Offset)
 {
     private const long Second = 1_000_000;
+    private const string Column = """(?:\w+|"[^"]+")(?:\s*\.\s*(?:\w+|"[^"]+"))*""";
 
     private static readonly Dictionary<string, long> s_units = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -52,7 +53,7 @@ internal sealed partial record WindowTable(string Function, string Table, string
         if (lengths.Count == 2) lengths.Add(0);
         var column = TimeColumn().Match(time);
         return lengths is [> 0 and { } step, > 0 and { } size, { } offset] && column.Success
-            ? new WindowTable(function, table, column.Groups["name"].Value, step, size, offset) : null;
+            ? new WindowTable(function, table, Unqualified(column.Groups["name"].Value, table), step, size, offset) : null;
     }
 
     /// <summary>The same windows as an item of GROUP BY.</summary>
@@ -80,6 +81,15 @@ internal sealed partial record WindowTable(string Function, string Table, string
         static string Series(string first, string last, string step) => $"unnest(generate_series({first}, {last}, {step}))";
     }
 
+    // Any other qualifier stays, for the binder to resolve or to report.
+    private static string Unqualified(string time, string table)
+    {
+        var (column, tokens) = (new SqlTokens(time), new SqlTokens(table));
+        if (column.Peek(1) != "." || !tokens.AtName) return time;
+        var name = column.QualifiedName();
+        return name.IsColumnOf(tokens.QualifiedName()) ? time[name.Parts[^1].Start..] : time;
+    }
+
     private static string Interval(long microseconds) => microseconds % Second == 0
         ? $"INTERVAL '{SqlText.Number(microseconds / Second)} seconds'" : $"INTERVAL '{SqlText.Number(microseconds / 1_000)} milliseconds'";
 
@@ -90,6 +100,6 @@ internal sealed partial record WindowTable(string Function, string Table, string
     [GeneratedRegex(@"\A(?:interval\s*)?'?\s*(?<count>-?[0-9]{1,7})\s*'?\s*(?<unit>[a-z]+?)s?\s*'?\z", RegexOptions.IgnoreCase)]
     private static partial Regex Length();
 
-    [GeneratedRegex("""\A(?:descriptor\s*\(\s*(?<name>\w+|"[^"]+")\s*\)|(?<name>\w+|"[^"]+"))\z""", RegexOptions.IgnoreCase)]
+    [GeneratedRegex($@"\A(?:descriptor\s*\(\s*(?<name>{Column})\s*\)|(?<name>{Column}))\z", RegexOptions.IgnoreCase)]
     private static partial Regex TimeColumn();
 }

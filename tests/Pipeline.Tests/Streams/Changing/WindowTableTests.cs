@@ -15,6 +15,7 @@ public sealed class WindowTableTests
     [InlineData("table(tumble(table trades, descriptor(`time`), interval '7' minutes))", 420, 420, 0)]
     [InlineData("tumble(trades, time, interval '1 minute', interval '10' second)", 60, 60, 10)]
     [InlineData("TABLE(HOP(TABLE trades, DESCRIPTOR(time), INTERVAL '7' MINUTES, INTERVAL '14' MINUTES))", 420, 840, 0)]
+    [InlineData("hop(trades, Trades.time, interval '1 minute', interval '2 minutes')", 60, 120, 0)]
     [LongData("hop(trades, time, interval '30 seconds', interval '2 minutes')", 30, 120, 0)]
     [LongData("table(cumulate(table trades, descriptor(time), interval '1' minute, interval '7' minute))", 60, 420, 0)]
     public async Task Window_InFrom_HasTheRowsOfItsDefinition(string window, int step, int size, int offset)
@@ -47,6 +48,10 @@ public sealed class WindowTableTests
     [Theory]
     [InlineData("select window_start, count(*)\nfrom tumble(\nt, at, interval '1' minute)\ngroup by window_start, window_end order by 1",
         "select window_start, count(*)\nfrom t\n\ngroup by tumble(at, INTERVAL '60 seconds') order by 1")]
+    [InlineData("select window_end from tumble(s.t, t.\"a t\", interval '1' minute) w group by window_end",
+        "select window_end from s.t w group by tumble(w.\"a t\", INTERVAL '60 seconds')")]
+    [InlineData("select window_end from tumble(t, other.at, interval '1' minute) group by window_end",
+        "select window_end from t group by tumble(other.at, INTERVAL '60 seconds')")]
     [InlineData("select k from t group by k, tumble(at, '1 minute', '5 seconds')", null)]
     [InlineData("select 'from tumble(t, at, interval 1 minute)' from tumble(", null)]
     [InlineData("from hop(t, at, interval 1 month, interval 2 month)", null)]
