@@ -73,14 +73,21 @@ internal sealed class LiveViewLowering(DatasetCatalog datasets, Lazy<IStreamStat
         if (await AccessContext.FindUserAsync(ct) is { IsOperator: false }) return "A live view needs the operator role.";
         if (job.Tables.FirstOrDefault(table => table.View is not null) is { } plain)
             return $"A stream cannot read the plain view '{plain.Dataset.Name}'.";
-        // A change of a reference table does not reach the rows of earlier events.
-        foreach (var name in job.Tables.Select(table => table.Dataset.Name).Where(name => name != stored.Name))
+        // Until 1.5, a table made a view a refreshed one. A script that is run again must not turn its join into a lookup.
+        if (stored is RefreshedView && await FindTableAsync(job, ct) is { } lookup)
+            return $"It is stored as a refreshed view, and reads the table '{lookup}'. To make it live, drop it and create it again.";
+        return streams is null ? "This app does not include streams." : null;
+    }
+
+    // An input that no stream writes.
+    private async Task<string?> FindTableAsync(LoweredQuery job, CancellationToken ct)
+    {
+        foreach (var name in job.Tables.Select(table => table.Dataset.Name).Where(name => name != job.Spec.Output!.Dataset))
         {
-            if (await StreamingViews.FindPartAsync(datasets, name, ct) is null)
-                return $"It also reads the table '{name}'. To make that a lookup, write WITH (from = 'earliest') before AS.";
+            if (await StreamingViews.FindPartAsync(datasets, name, ct) is null) return name;
         }
 
-        return streams is null ? "This app does not include streams." : null;
+        return null;
     }
 
     private async Task<PlannedStatement> PlanOverViewsAsync(LoweredQuery job, ViewStatement view, CancellationToken ct)

@@ -92,6 +92,44 @@ public sealed class LayeredViewTests : StreamingApp
     }
 
     [Fact]
+    public async Task View_ThatJoinsATable_IsLive_UnlessItIsStoredAsRefreshed()
+    {
+        const string Query = "select page, n from per_page join limits using (page) where n > most";
+        await SqlAsync(Clicks, "create table limits as select 'a' as page, 100 as most");
+        await SqlAsync("create table per_page as select 'a' as page, 1 as n");
+        await SqlAsync($"create materialized view stored as {Query}", "drop table per_page", PerPage);
+
+        Assert.Contains("drop it and create it again", await NoticesAsync($"create or replace materialized view stored as {Query}"));
+        Assert.DoesNotContain("does not follow", await NoticesAsync($"create materialized view breaches as {Query}"));
+        await SendAsync("""{"page": "a", "n": 150}""");
+        await SqlAsync("flush");
+
+        Assert.Equal(("a,150", ""), (await App.QueryAsync("from breaches"), await App.QueryAsync("from stored")));
+        await SqlAsync("update limits set most = 200");
+        await ExpectAsync("0", "select count(*) from breaches");
+    }
+
+    [Fact]
+    public async Task Window_InFrom_TakesATimeThatIsQualifiedByItsSourceOrCte()
+    {
+        const string Windows = "interval '1' minute, interval '2' minute) group by window_start";
+        await SqlAsync(
+            "create source c (time timestamp) with (hub = 'events', event_time = 'time')",
+            $"create materialized view plain as select window_start, count(*) as n from hop(c, time, {Windows}",
+            $"create materialized view qualified as select window_start, count(*) as n from hop(c, c.time, {Windows}",
+            $"create materialized view cte as with d as (from c) select window_start, count(*) as n from hop(d, d.time, {Windows}");
+        await SendAsync("""{"time": "2026-01-05T08:00:10Z"}""", """{"time": "2026-01-05T08:01:10Z"}""");
+
+        foreach (var view in (string[])["plain", "qualified", "cte"])
+        {
+            await App.RunAsync("stream", "flush", view);
+            await ExpectAsync("59,1 0,2 1,1", $"select minute(window_start), n from {view} order by window_start");
+        }
+
+        await RejectsAsync("other", $"create materialized view wrong as select window_start from hop(c, other.time, {Windows}");
+    }
+
+    [Fact]
     public async Task Flush_EmitsWindowsThatHaveEnded_AndLeavesTheOthersOpen()
     {
         await SqlAsync(
