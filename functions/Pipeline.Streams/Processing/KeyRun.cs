@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Pipeline.Streams;
 
@@ -21,6 +22,7 @@ internal interface IKeyRun
     void FireTimersBefore(DateTime time);
 
     /// <summary>The state and the timers as JSON; null if there are none.</summary>
+    /// <exception cref="InvalidOperationException">JSON would restore another state.</exception>
     string? Save();
 }
 
@@ -32,7 +34,15 @@ internal static class ProcessJson
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals | JsonNumberHandling.AllowReadingFromString,
         IncludeFields = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
+
+    /// <summary>How a type is stored.</summary>
+    public static JsonTypeInfo ContractOf(Type type)
+    {
+        Options.MakeReadOnly();
+        return Options.GetTypeInfo(type);
+    }
 }
 
 /// <inheritdoc cref="IKeyRun"/>
@@ -82,8 +92,13 @@ internal sealed class KeyRun<TEvent, TState, TRow>(KeyedProcessFunction<TEvent, 
         }
     }
 
-    public string? Save() => Context is { State: null, Timers.Count: 0 } ? null
-        : JsonSerializer.Serialize(new Stored(Context.State, Context.Timers), ProcessJson.Options);
+    public string? Save()
+    {
+        if (Context is { State: null, Timers.Count: 0 }) return null;
+        // This comes first, as it rejects cycles.
+        var json = JsonSerializer.Serialize(new Stored(Context.State, Context.Timers), ProcessJson.Options);
+        return StateValues.FindLoss(Context.State, typeof(TState)) is { } loss ? throw new InvalidOperationException(loss) : json;
+    }
 
     private static ProcessContext<TState, TRow> Restore(string? saved, Action<TRow> emit)
     {
