@@ -98,7 +98,7 @@ public sealed class StreamService
             if (found is null || change.From is not null)
                 definition = await _sources.PinStartAsync(definition, now, cancellationToken);
             if (change.From is null)
-                await _generations.WriteAsync(definition, found?.ETag, cancellationToken);
+                await _generations.UpdateAsync(active, definition, compiled, found?.ETag, cancellationToken);
             else
                 definition = await _generations.BeginAsync(active, found!.Value.ETag, definition, change.Retained, cancellationToken);
             if (change.From is not null && !StreamChanges.ReadsOtherHub(found!.Value.Definition, document))
@@ -176,7 +176,10 @@ public sealed class StreamService
             return false;
         _catalog.Invalidate();
         if (active is not null)
+        {
             await _end.EndAsync(active, cancellationToken);
+            await _end.ResolveAlertsAsync(active, next: null, cancellationToken);
+        }
         await _states.RemoveStreamAsync(name, _ => true, cancellationToken);
         await _sinkStates.RemoveAsync(name, cancellationToken);
         await _definitions.ForgetPolicyAsync(name, cancellationToken);

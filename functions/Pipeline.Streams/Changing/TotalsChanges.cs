@@ -16,11 +16,13 @@ internal static class TotalsChanges
 {
     /// <summary>Gives a sink an output, or its changes if the sink takes those.</summary>
     public static async Task PublishAsync(
-        IStreamSink sink, StreamOutput output, TotalsBase? previous, StreamQuery query, StateStore states, IStreamFence fence,
+        IStreamSink sink, StreamOutput output, TotalsBase? previous, ActiveStream stream, StateStore states, IStreamFence fence,
         CancellationToken cancellationToken)
     {
-        var condition = sink is AlertSink { FiresOnce: true } alert ? alert.Condition : null;
-        if (!query.IsTotal || !sink.TakesChanges || (previous is null && condition is null && sink.Key is not { Count: > 0 }))
+        var (query, alert) = (stream.Query, sink is AlertSink { FiresOnce: true } once ? once : null);
+        if (query.IsTotal && stream.Definition.Alerts is { } history)
+            output = output with { SortedAt = Math.Max(history.StoredUpTo, output.EventTime) + output.Origin.Commit };
+        if (!query.IsTotal || !sink.TakesChanges || (previous is null && alert is null && sink.Key is not { Count: > 0 }))
         {
             await sink.PublishAsync(output, fence, cancellationToken);
             return;
@@ -36,11 +38,14 @@ internal static class TotalsChanges
             session.Confine(file);
             // A key that only the sink knows is unique among the rows, so it is right to delete each row that has gone.
             var key = sink.Key is null ? query.Plan.ResultKey : sink.Key is [] ? null : PositionsOf(sink.Key, output.Columns);
+            var repeatsAll = previous?.RepeatsAll ?? true;
+            // The rows that an update hands over may have several versions of a key, and the sink may have got any of them.
+            if (alert is not null && repeatsAll)
+                session.Create("fired", FiredSql("former", AlertHistory.FormerConditions(stream, alert), columns, key!), cancellationToken);
             if (sink.Key is not null && key is not null)
                 output.Report?.NoteDuplicates(sink, KeepOneRowOfEachKey(session, columns, key, cancellationToken));
             output = output with { File = file, Key = key };
-            var repeatsAll = previous?.RepeatsAll ?? true;
-            var (deleted, changed) = condition is null ? Changes(output, repeatsAll) : Transitions(output, condition, repeatsAll);
+            var (deleted, changed) = alert is null ? Changes(output, repeatsAll) : Transitions(output, alert.Condition, repeatsAll);
             output = await WriteAsync(session, output, deleted, changed, cancellationToken);
         }
 
@@ -50,6 +55,17 @@ internal static class TotalsChanges
     /// <summary>The positions of a sink's key in a result.</summary>
     public static List<int> PositionsOf(IReadOnlyList<string> key, IReadOnlyList<ColumnSchema> result) =>
         [.. key.Select(name => result.ToList().FindIndex(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))];
+
+    /// <summary>A query for one row of each key for which one of an alert's conditions holds.</summary>
+    public static string FiredSql(string rows, IEnumerable<string> conditions, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<int> key)
+    {
+        var groups = string.Join(", ", key.Select(i => SqlText.Name(columns[i].Name)).DefaultIfEmpty("NULL"));
+        var order = string.Join(", ", columns.Select(column => $"{SqlText.Name(column.Name)} DESC"));
+        return $"FROM (FROM {rows} WHERE {string.Join(" OR ", conditions.Select(Holds).Append("false"))}) "
+            + $"QUALIFY row_number() OVER (PARTITION BY {groups} ORDER BY {order}) = 1";
+    }
+
+    private static string Holds(string condition) => $"coalesce(CAST(({condition}\n) AS BOOLEAN), false)";
 
     // Returns whether the latest rows repeat a key. The greatest row of a key counts, so both versions agree on it.
     private static bool KeepOneRowOfEachKey(
@@ -81,8 +97,8 @@ internal static class TotalsChanges
     // A key whose condition has ended comes with its new row, or with its last one if it has none.
     private static (string Ended, string Begun) Transitions(StreamOutput output, AlertCondition condition, bool repeatsAll)
     {
-        var (same, holds) = (Same(output, output.Key!), $"coalesce(CAST(({condition.Text}\n) AS BOOLEAN), false)");
-        var (fired, firing) = ($"(FROM former WHERE {holds}) former", $"(FROM latest WHERE {holds}) latest");
+        var (same, holds) = (Same(output, output.Key!), Holds(condition.Text));
+        var (fired, firing) = (repeatsAll ? "fired former" : $"(FROM former WHERE {holds}) former", $"(FROM latest WHERE {holds}) latest");
         var ended = $"FROM (FROM latest WHERE NOT {holds}) latest SEMI JOIN {fired} ON {same} "
             + $"UNION ALL FROM {fired} ANTI JOIN latest ON {same}";
         return (ended, repeatsAll ? $"FROM {firing}" : $"FROM {firing} ANTI JOIN {fired} ON {same}");

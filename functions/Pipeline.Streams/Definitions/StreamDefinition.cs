@@ -87,6 +87,10 @@ public sealed record StreamDefinition(
     [JsonInclude]
     internal IReadOnlyDictionary<string, SinkHistory>? KeyedSinks { get; init; }
 
+    /// <summary>What its alerts that fire once have sent in earlier versions; null if no earlier version had one.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal AlertHistory? Alerts { get; init; }
+
     /// <summary>The user who created it; null if that is unknown.</summary>
     [JsonInclude]
     internal string? Owner { get; init; }

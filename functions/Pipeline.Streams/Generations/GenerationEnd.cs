@@ -29,6 +29,10 @@ internal sealed class GenerationEnd(WorkerServices services)
         }
     }
 
+    /// <inheritdoc cref="RemovedAlerts.ResolveAsync"/>
+    public Task ResolveAlertsAsync(ActiveStream old, AlertHistory? next, CancellationToken ct) =>
+        new RemovedAlerts(services).ResolveAsync(old, next, Owner.Instance, ct);
+
     // An owner that commits at this moment wins; its output is sent, too.
     private async Task<PartitionState> EndAsync(StreamPlace place, CancellationToken cancellationToken)
     {

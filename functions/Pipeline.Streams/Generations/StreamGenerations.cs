@@ -9,7 +9,15 @@ internal sealed class StreamGenerations(
 {
     /// <summary>Stores a definition, and ends the generation before it.</summary>
     /// <exception cref="ConflictException">The stored one is not the version that it replaces.</exception>
-    public async Task WriteAsync(StreamDefinition definition, string? etag, CancellationToken cancellationToken)
+    public Task WriteAsync(StreamDefinition definition, string? etag, CancellationToken cancellationToken) =>
+        WriteAsync(null, definition, etag, cancellationToken);
+
+    /// <summary>Stores a definition that continues the generation of a stream, which is null if it is new or cannot run.</summary>
+    /// <inheritdoc cref="WriteAsync(StreamDefinition, string?, CancellationToken)" path="/exception"/>
+    public async Task UpdateAsync(ActiveStream? old, StreamDefinition next, CompiledStream compiled, string? etag, CancellationToken ct) =>
+        await WriteAsync(old, await WithAlertHistoryAsync(old, next, compiled, ct), etag, ct);
+
+    private async Task WriteAsync(ActiveStream? old, StreamDefinition definition, string? etag, CancellationToken cancellationToken)
     {
         var before = etag is null ? null : (await catalog.StreamsAsync(cancellationToken))
             .FirstOrDefault(s => s.Name == definition.Name && s.Definition.Generation == definition.Generation - 1);
@@ -24,6 +32,8 @@ internal sealed class StreamGenerations(
         catalog.Invalidate();
         if (before is not null)
             await end.EndAsync(before, cancellationToken);
+        if (old is not null)
+            await end.ResolveAlertsAsync(old, definition.Alerts, cancellationToken);
         // Who still works on an earlier generation finds its state gone, and stops.
         await services.States.RemoveStreamAsync(definition.Name, generation => generation < definition.Generation, cancellationToken);
     }
@@ -58,13 +68,14 @@ internal sealed class StreamGenerations(
         {
             await using var compiled = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, next);
             next = await LayOutAsync(next, compiled with { GathersEvents = next.GathersEvents }, cancellationToken);
+            next = await WithAlertHistoryAsync(old, next, compiled, cancellationToken);
         }
         if (old is not null && (old.Query.IsTotal || next.Truncations is not null))
         {
             DataFlow.Enter(old.Compiled.Use(old.Name));
             next = await SeedAsync(old, next, retained, cancellationToken);
         }
-        await WriteAsync(next, etag, cancellationToken);
+        await WriteAsync(old, next, etag, cancellationToken);
         return next;
     }
 
@@ -164,6 +175,14 @@ internal sealed class StreamGenerations(
             DeliveredRows = stream.Spec.Rules.HasViewWatermark ? DeliveredBy(stream, states.Find(state => state.Commit > 0)) : null,
         };
         await BeginAsync(stream, stream.ETag, next, hubs, ct);
+    }
+
+    private async Task<StreamDefinition> WithAlertHistoryAsync(
+        ActiveStream? old, StreamDefinition next, CompiledStream compiled, CancellationToken ct)
+    {
+        if (old is null || (old.Definition.Alerts is null && AlertHistory.AlertsOf(old.Compiled).Count == 0)) return next;
+        var states = (await changes.LoadAsync(old.Definition, ct)).Values.ToList();
+        return next with { Alerts = AlertHistory.After(old, compiled, next.Generation != old.Definition.Generation, states) };
     }
 
     private static DeliveredRows? DeliveredBy(ActiveStream stream, PartitionState? last)

@@ -108,7 +108,7 @@ internal sealed class Outbox(
                 var output = await OutputAsync(entry, receiver, scratch, cancellationToken) with { Report = Report };
                 Report.IsPart = entry.IsPart;
                 await TryAsync(receiver.Name, () => TotalsChanges.PublishAsync(
-                    receiver.Sink, output, entry.Base, stream.Query, services.States, fence, cancellationToken), cancellationToken);
+                    receiver.Sink, output, entry.Base, stream, services.States, fence, cancellationToken), cancellationToken);
                 await TryAsync("quarantine", () => QuarantineAsync(entry, receiver, cancellationToken), cancellationToken);
             }
 

@@ -28,6 +28,9 @@ public sealed record StreamOutput(
     /// <summary>Of a correction with deletes: they apply only to a key that has one of these columns.</summary>
     internal IReadOnlyList<string>? TimeColumns { get; init; }
 
+    /// <summary>Of running totals: the time by which their alerts are sorted, if that must follow those of an earlier version.</summary>
+    internal long? SortedAt { get; init; }
+
     /// <summary>Where a sink reports what it cannot do with the rows; null if it must fail instead.</summary>
     internal SinkReport? Report { get; init; }
 }

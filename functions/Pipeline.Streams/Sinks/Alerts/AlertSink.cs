@@ -22,6 +22,9 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
 
     public AlertCondition Condition => condition;
 
+    /// <summary>The address of its webhook; null for none.</summary>
+    public Uri? Receiver => webhook?.Url;
+
     /// <summary>Whether an output has the keys whose condition has ended, as its deleted rows, and those for which it has begun.</summary>
     public bool FiresOnce { get; init; }
 
@@ -79,7 +82,7 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
     private static long At(StreamOutput output) => output.Windows switch
     {
         // Running totals have no end. The commit orders their outputs of one event time.
-        [{ Start: 0, End: 0 }] => Math.Max(0, output.EventTime) + output.Origin.Commit,
+        [{ Start: 0, End: 0 }] => output.SortedAt ?? Math.Max(0, output.EventTime) + output.Origin.Commit,
         { Count: > 0 } windows => windows.Max(w => w.End),
         _ => output.Enqueued,
     };
