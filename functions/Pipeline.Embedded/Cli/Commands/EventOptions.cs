@@ -15,7 +15,7 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class EventOptions(string file)
 {
     private static readonly string[] Generators = ["trades", "orders"];
-    private static readonly string[] TextExtensions = [".json", ".jsonl", ".ndjson", ".csv"];
+    private static readonly string[] TextExtensions = [".json", ".jsonl", ".ndjson", ".csv", ".tsv"];
 
     private readonly Option<string?> _generate = new("--generate")
     {
@@ -143,7 +143,7 @@ internal sealed class EventOptions(string file)
             return EventQuery.ReadAsync(files, path!, query, fields, context.Interrupted);
         return Packed.Is(files[0], out _)
             ? ReadCompressedAsync(files[0], path!, fields, context.Interrupted)
-            : EventLines.ReadAsync(Open(files[0], path!), path!, HasExtension(path!, ".csv"), fields, context.Interrupted);
+            : EventLines.ReadAsync(Open(files[0], path!), path!, TableFile.IsPlainText(path!), fields, context.Interrupted);
     }
 
     // It is decompressed first, so that nothing of a truncated file is sent.
@@ -163,7 +163,7 @@ internal sealed class EventOptions(string file)
 
         if (HasExtension(name, ".parquet"))
             throw new CliException(CliFault.InvalidInput($"{shown} contains a Parquet file. Extract it, and send that."));
-        await foreach (var one in EventLines.ReadAsync(Open(text, shown), shown, HasExtension(name, ".csv"), fields, ct)) yield return one;
+        await foreach (var one in EventLines.ReadAsync(Open(text, shown), shown, TableFile.IsPlainText(name), fields, ct)) yield return one;
     }
 
     private static bool HasExtension(string path, string extension) => path.EndsWith(extension, StringComparison.OrdinalIgnoreCase);

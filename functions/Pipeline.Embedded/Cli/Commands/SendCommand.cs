@@ -9,7 +9,11 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class SendCommand : Verb
 {
     private readonly Argument<string> _hub = new("HUB") { Description = "The event hub" };
-    private readonly Argument<string?> _file = new("FILE") { Description = "JSON lines, CSV with a header, a Parquet file or folder; - for JSON lines from standard input", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _file = new("FILE")
+    {
+        Description = "JSON lines, CSV or TSV with a header, a Parquet file or folder; - for JSON lines from standard input",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
     private readonly EventOptions _events = new("FILE");
     private readonly Option<string?> _connection = new("--connection") { Description = "Event Hubs connection string [default: that of the local app]. Env: EventHubsConnection.", HelpName = "STRING" };
 

@@ -23,7 +23,7 @@ internal static class EventQuery
         var list = Sql.SqlText.Files(files);
         var reader = Path.GetExtension(files[0]).ToUpperInvariant() switch
         {
-            ".CSV" => $"read_csv({list})",
+            _ when TableFile.IsPlainText(files[0]) => $"read_csv({list})",
             ".PARQUET" => $"read_parquet({list}, hive_partitioning = true)",
             _ => $"read_json({list})",
         };
@@ -42,7 +42,7 @@ internal static class EventQuery
         {
             switch (Path.GetExtension(file).ToUpperInvariant())
             {
-                case ".CSV":
+                case var _ when TableFile.IsPlainText(file):
                     break;
                 case ".PARQUET":
                     await VariantGuard.CheckAsync(file, name, cancellationToken);
