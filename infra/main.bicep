@@ -213,6 +213,7 @@ var workingContainers = [
   'shuffles'
   'slots'
   'stream-orders'
+  'stream-posts'
   'stream-state'
   'subject-requests'
 ]

@@ -19,3 +19,11 @@ public sealed class NotFoundException(string message) : Exception(message)
 
 /// <summary>What was asked does not fit the state of the job, for instance a second job with its id.</summary>
 public sealed class ConflictException(string message) : Exception(message);
+
+/// <summary>The request may succeed in a moment. The HTTP API answers 503 with <c>Retry-After</c>.</summary>
+/// <param name="type">One of the <see cref="ProblemTypes"/>.</param>
+/// <param name="message">What is unavailable.</param>
+internal sealed class UnavailableException(string type, string message) : Exception(message)
+{
+    public string Type => type;
+}

@@ -42,6 +42,9 @@ public static class ProblemTypes
     /// <summary>503: the store cannot be used at the moment; the header <c>Retry-After</c> says when to try again.</summary>
     public const string StorageUnavailable = Place + "storage-unavailable";
 
+    /// <summary>503: an event hub cannot be reached at the moment; the header <c>Retry-After</c> says when to try again.</summary>
+    internal const string HubUnavailable = Place + "hub-unavailable";
+
     /// <summary>507: the store is full.</summary>
     public const string StorageFull = Place + "storage-full";
 
@@ -81,6 +84,9 @@ public static class ProblemTypes
         new(StorageUnavailable, [503], "Storage is unavailable.",
             "The disk or storage account is read-only, denies access or is not responding, or the same data is being modified concurrently. Running jobs wait several minutes for it.",
             "The detail gives the cause. Fix it, or wait for the number of seconds in the Retry-After header, then retry."),
+        new(HubUnavailable, [503], "The event hub is unavailable.",
+            "The hub cannot be reached or is busy. It may have stored some of the events.",
+            "Wait for the number of seconds in the Retry-After header, then retry with the same Idempotency-Key."),
         new(StorageFull, [507], "Storage is full.",
             "There is not enough space for the data. No partial data was written.",
             "Free disk space, or delete datasets and results that are no longer needed, then try again."),

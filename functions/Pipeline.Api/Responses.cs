@@ -81,6 +81,7 @@ public static class Responses
             $"The temporary folder {Path.GetTempPath()} is full. Free up space, or set TMPDIR to a larger folder."),
         StorageException e when e.MayHeal || e.IsUnavailable => new Later(
             Text(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message, null, ErrorCodes.Unavailable)),
+        UnavailableException e => new Later(Text(e.Type, StatusCodes.Status503ServiceUnavailable, e.Message, null, ErrorCodes.Unavailable)),
         ICodedError { Code: ErrorCodes.Busy } => new Later(
             Text(ProblemTypes.TooManyRequests, StatusCodes.Status503ServiceUnavailable, exception.Message, null, ErrorCodes.Busy)),
         // What is stored cannot be read, or does not match what was sent: the message says what to do.

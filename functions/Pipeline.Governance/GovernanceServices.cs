@@ -31,7 +31,9 @@ public static class GovernanceServices
                 provider.GetRequiredService<AuditLog>(), provider.GetRequiredService<TimeProvider>(),
                 provider.GetService<Topology>() is { IsSingleProcess: true }
                     ? null
-                    : new RecentRecords(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<TimeProvider>()))))
+                    : new RecentRecords(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<TimeProvider>()),
+                provider.GetRequiredService<PostSums>())))
+            .AddSingleton<PostSums>()
             .AddSingleton<ResidencyJudge>()
             .AddSingleton(provider => new ResidencyRules(
                 provider.GetRequiredService<PolicyStore>(), provider.GetRequiredService<ResidencyJudge>(), provider.GetRequiredService<AuditLog>(),

@@ -43,20 +43,31 @@ public sealed class HubAdminFunctions(HubService hubs)
         return Responses.Ok(view, isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }
 
-    /// <summary>Sends events to a hub: a JSON object, an array of objects, or JSON lines. Returns when the hub has stored all.</summary>
+    /// <summary>
+    /// Sends events to a hub: a JSON object, an array of objects, or JSON lines. Returns when the hub has stored all. A submitter needs
+    /// MODIFY on the hub's sources. A retry with the same header Idempotency-Key adds no event twice.
+    /// </summary>
     [Function("PostEvents")]
-    [RequiresRole(Role.Operator)]
+    [RequiresRole(Role.Submitter)]
+    [Audited(AuditedAttribute.Post)]
+    [DefersAudit]
     [Takes("application/octet-stream")]
-    [Query("partitionKey", "The field whose value is an event's partition key.")]
+    [Query("partitionKey", "The field whose value is an event's partition key. Default: the partition key of the hub's sources.")]
     [Answers(204)]
-    [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict)]
+    [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.HubUnavailable, ProblemTypes.TooManyRequests)]
     public async Task<IActionResult> PostAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/hubs/{name}/events")] HttpRequest request,
         string name,
         CancellationToken cancellationToken)
     {
+        var (hub, keyField) = (hubs.Resolve(name), request.Query["partitionKey"].ToString());
+        var partitionKey = await hubs.Posts.AdmitAsync(hub, keyField, cancellationToken);
         var body = await Responses.ReadBodyAsync(request, MaxBodyBytes, cancellationToken);
-        await hubs.SendAsync(name, PostedEvents.Parse(body, request.Query["partitionKey"].ToString()), cancellationToken);
+        var identity = request.Headers.TryGetValue(PostIdentity.Header, out var key)
+            ? PostIdentity.Of(key.ToString(), Caller.Of(request)?.Name ?? "", hub, keyField, body.Span) : null;
+        var events = PostedEvents.Parse(body, partitionKey);
+        var isNew = await hubs.Posts.SendAsync(hub, events, identity);
+        request.HttpContext.Features.Get<AuditTally>()?.Add(isNew ? events.Count : 0);
         return new NoContentResult();
     }
 

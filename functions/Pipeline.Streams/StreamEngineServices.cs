@@ -37,7 +37,14 @@ internal static class StreamEngineServices
             .AddSingleton(provider => new HubService(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<DefinitionStore>(),
-                provider.GetRequiredService<IEventHubSender>(), provider.GetService<IHubNamespace>()))
+                provider.GetRequiredService<IEventHubSender>(), provider.GetService<IHubNamespace>())
+            {
+                Posts = provider.GetRequiredService<HubPosts>(),
+            })
+            .AddSingleton<HubPosts>()
+            .AddSingleton<HubSources>()
+            .AddSingleton<PostReceipts>()
+            .AddSingleton<PostSender>()
             .AddSingleton<IShuffleChannel, ShuffleChannel>()
             .AddSingleton<DefinitionStore>()
             .AddSingleton<IModelUsers, ScoringStreams>()

@@ -16,6 +16,9 @@ public sealed class AuditedAttribute(string what) : Attribute
     /// <summary>Somebody changes something.</summary>
     public const string Change = "change";
 
+    /// <summary>Somebody sends events. The log sums these requests up; see <see cref="AuditTally"/>.</summary>
+    internal const string Post = "post";
+
     /// <summary>How the log calls it.</summary>
     public string What { get; } = what;
 }
@@ -55,6 +58,9 @@ internal sealed class DefersAuditAttribute : Attribute;
 
 /// <summary>A feature of a request: what its audit record contains besides the method and the path.</summary>
 internal sealed record AuditNote(string Text);
+
+/// <summary>A feature of a recorded post: it adds the request, with the number of its events, to the sum in the audit log.</summary>
+internal sealed record AuditTally(Action<long> Add);
 
 /// <summary>Records nothing: for apps without an audit log.</summary>
 internal sealed class NoAudit : IRequestAudit

@@ -39,6 +39,7 @@ internal sealed record MaintenanceDuty(
         Of<HistoryPurge>("job-files", OfJobs, (jobs, client, ct) => jobs.ExpireFilesAsync(client, ct)),
         Of<AlertStore>("alerts", OfStreams, (alerts, _, ct) => alerts.SweepAsync(ct)),
         Of<Quarantine>("dead-letters", OfStreams, (quarantine, _, ct) => quarantine.SweepAsync(ct)),
+        Of<PostReceipts>("idempotency-keys", OfStreams, (receipts, _, ct) => receipts.SweepAsync(ct)),
     ];
 
     /// <summary>Does the work; without a cursor, all of it.</summary>

@@ -4,7 +4,7 @@ namespace Pipeline.Governance;
 /// <param name="Who">Who made the request: a key, a user or the app itself.</param>
 /// <param name="For">The job or stream it was made for.</param>
 /// <param name="What">The action: <c>admit</c> (a job, query or stream starts), <c>read</c>, <c>export</c>, <c>write</c>, <c>change</c>,
-/// <c>inherit</c>, <c>policy</c>, <c>release</c>, <c>sign-in</c>, or <c>request</c> for any other request that was denied.</param>
+/// <c>post</c>, <c>inherit</c>, <c>policy</c>, <c>release</c>, <c>sign-in</c>, or <c>request</c> for any other denied request.</param>
 /// <param name="Allowed">Whether it was allowed.</param>
 /// <param name="Rule">The rule that denied it; null if it was not denied by a rule.</param>
 /// <param name="Subjects">The affected data, such as <c>datasets/flights</c>.</param>

@@ -4,8 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace Pipeline.Governance;
 
 /// <summary>Records what people and programs do over the HTTP API: every change, export and denial, and once an hour that somebody
-/// has signed in, or has read the same thing.</summary>
-internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentRecords? shared = null) : IRequestAudit, IDenialAudit
+/// has signed in, or has read the same thing. Posts of events are summed up.</summary>
+internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentRecords? shared = null, PostSums? posts = null)
+    : IRequestAudit, IDenialAudit
 {
     private const string SignIn = "sign-in";
     private const int MostRemembered = 10_000;
@@ -21,7 +22,10 @@ internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentReco
         if (what is null)
             return;
         var entry = EntryOf(caller.Name, what, null, request);
-        await (entry.What == AuditedAttribute.Read ? RecordOnceAsync(entry, aborted) : audit.AppendAsync(entry, aborted));
+        if (entry.What == AuditedAttribute.Post && posts is not null)
+            request.HttpContext.Features.Set(await posts.BeginAsync(entry, aborted));
+        else
+            await (entry.What == AuditedAttribute.Read ? RecordOnceAsync(entry, aborted) : audit.AppendAsync(entry, aborted));
     }
 
     // A caller who disconnects must not avoid the record.

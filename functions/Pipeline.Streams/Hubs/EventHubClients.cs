@@ -80,7 +80,7 @@ internal sealed class EventHubClients(Func<EventHubConnectionSettings> settings)
             throw new EventHubException(
                 $"The event hub '{hub}' at {_settings.Value} {(isAway ? "cannot be reached" : "rejected the request")}: "
                 + $"{e.Message}{advice}", e)
-            { IsTooLarge = isTooLarge };
+            { IsTooLarge = isTooLarge, IsUnreachable = isAway };
         }
     }
 

@@ -17,6 +17,9 @@ public sealed class HubService
     internal HubService(HubSlots slots, IPartitionLog log, DefinitionStore streams, IEventHubSender sender, IHubNamespace? local) =>
         (_slots, _log, _streams, _sender, _local) = (slots, log, streams, sender, local);
 
+    /// <summary>Takes posted events.</summary>
+    internal HubPosts Posts { get; init; } = null!;
+
     private IHubNamespace Local => _local is { IsInUse: true }
         ? _local
         : throw new ConflictException($"Only the local runtime on one machine creates and deletes hubs. {TriggerLimit}");
@@ -62,11 +65,11 @@ public sealed class HubService
         return true;
     }
 
-    /// <summary>Sends events to a hub that streams can read.</summary>
+    /// <summary>The name of a hub that streams can read, in its own case.</summary>
     /// <exception cref="NotFoundException">There is no such hub.</exception>
-    internal Task SendAsync(string name, IReadOnlyList<OutgoingEvent> events, CancellationToken ct) =>
-        NamesOf(_slots, _local).Contains(name, StringComparer.OrdinalIgnoreCase)
-            ? _sender.SendAsync(name, events, ct) : throw new NotFoundException("hub", name, "/api/hubs");
+    internal string Resolve(string name) =>
+        NamesOf(_slots, _local).FirstOrDefault(hub => hub.Equals(name, StringComparison.OrdinalIgnoreCase))
+        ?? throw new NotFoundException("hub", name, "/api/hubs");
 
     /// <summary>The names of the hubs that streams can read.</summary>
     internal static IReadOnlyList<string> NamesOf(HubSlots slots, IHubNamespace? local) => local is { IsInUse: true }

@@ -38,4 +38,7 @@ public sealed class EventHubException(string message, Exception? innerException 
 {
     /// <summary>Whether a message exceeds the max size, so that no retry can succeed.</summary>
     internal bool IsTooLarge { get; init; }
+
+    /// <summary>Whether the hub has not answered or is busy, so that a retry may succeed.</summary>
+    internal bool IsUnreachable { get; init; }
 }

@@ -12,7 +12,7 @@ namespace Pipeline.Streams;
 /// </summary>
 internal sealed class StreamStatements(
     PartStore store, SourcePlanner sources, DefinitionStore definitions, StreamService streams, StreamRuntime runtime, TimeProvider time,
-    ViewInputPlanner views, StepPlanner steps, LookupChanges lookups) : IStreamStatements
+    ViewInputPlanner views, StepPlanner steps, LookupChanges lookups, HubSources hubs) : IStreamStatements
 {
     private const int MaxAttempts = 50;
 
@@ -45,6 +45,7 @@ internal sealed class StreamStatements(
         var before = await store.FindAsync(part.Name, ct);
         if (part.Definition.Stream is { Kind: StreamPartKind.Source } source) await sources.CreateHubAsync(source, ct);
         await store.WriteAsync(part.Name, part.Definition, ct);
+        if (part.Definition.Stream!.Kind == StreamPartKind.Source) await hubs.NoteChangeAsync(ct);
         var all = await store.ListAsync(ct);
         var owners = all.ContainsKey(part.Name) ? new SpecLowering(all).OwnersOfStreams(part.Name).ToList() : [];
         try
@@ -68,6 +69,7 @@ internal sealed class StreamStatements(
 
     public async Task BeforeDropAsync(IReadOnlyList<NamedStreamPart> parts, CancellationToken ct)
     {
+        if (parts.Any(part => part.Definition.Stream!.Kind == StreamPartKind.Source)) await hubs.NoteChangeAsync(ct);
         foreach (var (name, definition) in parts)
         {
             if (definition.Stream!.Kind == StreamPartKind.ViewSink)

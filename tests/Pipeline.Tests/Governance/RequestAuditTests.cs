@@ -16,6 +16,40 @@ public sealed class RequestAuditTests : IDisposable
     public void Dispose() => _app.Dispose();
 
     [Fact]
+    public async Task Posts_AreRecordedOnceForEachSenderHubAndHour_AndSummedUp()
+    {
+        var hour = _app.Time.GetUtcNow().AddHours(1).UtcDateTime;
+        hour = hour.Date.AddHours(hour.Hour);
+        _app.Time.SetUtcNow(hour);
+        using (var sums = new PostSums(_app.Audit, _app.Time))
+        {
+            for (var post = 0; post < 100; post++) await PostAsync(sums, "user:anna", post % 2 == 0 ? "a" : "A", 3);
+            await PostAsync(sums, "user:ben", "a", 1);
+            await PostAsync(sums, "user:anna", "b", 2);
+            Assert.Equal(["user:anna hubs/a POST", "user:ben hubs/a POST", "user:anna hubs/b POST"], await LinesAsync());
+
+            _app.Time.Advance(TimeSpan.FromHours(1));
+            await Poll.UntilAsync(LinesAsync, lines => lines.Count == 6);
+            await PostAsync(sums, "user:anna", "a", 7);
+        }
+
+        Assert.Equal(
+            [
+                $"user:anna hubs/a posts: 100, events: 300, in the hour from {hour:u}",
+                $"user:ben hubs/a posts: 1, events: 1, in the hour from {hour:u}",
+                $"user:anna hubs/b posts: 1, events: 2, in the hour from {hour:u}",
+                "user:anna hubs/a POST", $"user:anna hubs/a posts: 1, events: 7, in the hour from {hour.AddHours(1):u}",
+            ],
+            (await LinesAsync())[3..]);
+
+        static async Task PostAsync(PostSums sums, string who, string hub, int events) =>
+            (await sums.BeginAsync(new AuditEntry(who, "", "post", true, null, [$"hubs/{hub}"], "POST"), default)).Add(events);
+
+        async Task<List<string>> LinesAsync() =>
+            [.. (await _app.DecisionsAsync()).Select(entry => $"{entry.Who} {entry.Subjects[0]} {entry.Detail}")];
+    }
+
+    [Fact]
     public async Task Record_ReadsOncePerHour_ExportsAndChangesEachTime()
     {
         for (var i = 0; i < 2; i++)

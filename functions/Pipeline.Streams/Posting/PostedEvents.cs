@@ -7,19 +7,18 @@ internal static class PostedEvents
 {
     // Event Hubs' limits, with room for the envelope.
     private const int MaxEventBytes = 1_000_000;
-    private const int MaxKeyLength = 128;
     private const int MaxEvents = 100_000;
 
     /// <param name="body">A JSON object, an array of objects, or JSON lines.</param>
-    /// <param name="keyField">The field with the partition key; empty for none.</param>
+    /// <param name="key">Where an event's partition key is; null for none.</param>
     /// <exception cref="SpecException">It is anything else, or an event cannot be sent.</exception>
-    public static List<OutgoingEvent> Parse(ReadOnlyMemory<byte> body, string keyField)
+    public static List<OutgoingEvent> Parse(ReadOnlyMemory<byte> body, IPostedKey? key)
     {
         var records = EventBodies.Records(body, StreamFormat.Json) ?? [body];
         if (body.IsEmpty || records.Count > MaxEvents) throw Invalid($"A request must have 1 to {MaxEvents:N0} events.");
         try
         {
-            return [.. records.Select((record, index) => ToEvent(record, keyField, number: index + 1))];
+            return [.. records.Select((record, index) => ToEvent(record, key, number: index + 1))];
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
@@ -27,17 +26,17 @@ internal static class PostedEvents
         }
     }
 
-    private static OutgoingEvent ToEvent(ReadOnlyMemory<byte> record, string keyField, int number)
+    /// <summary>The error of a request that is rejected as a whole.</summary>
+    public static SpecException Invalid(string reason) => new("", $"{reason} No event was sent.", ProblemTypes.InvalidRequest);
+
+    private static OutgoingEvent ToEvent(ReadOnlyMemory<byte> record, IPostedKey? key, int number)
     {
         using var json = JsonDocument.Parse(record);
         if (json.RootElement.ValueKind != JsonValueKind.Object || record.Length > MaxEventBytes)
             throw Invalid($"Event {number} must be a JSON object of at most {MaxEventBytes:N0} bytes.");
-        if (keyField.Length == 0) return new OutgoingEvent(record);
-        return RowChanges.Field(json.RootElement, keyField) is { ValueKind: JsonValueKind.String or JsonValueKind.Number } value
-            && value.ToString() is { Length: > 0 and <= MaxKeyLength } key
-            ? new OutgoingEvent(record, key)
-            : throw Invalid($"Event {number} needs a string or a number of 1 to {MaxKeyLength} characters in its field '{keyField}'.");
+        if (key is null) return new OutgoingEvent(record);
+        // A hub takes an empty key for none, but the events whose key is null or empty are a group too.
+        return key.Of(json.RootElement, number) is { Length: > 0 } value
+            ? new OutgoingEvent(record, value) : new OutgoingEvent(record, PartitionId: "0");
     }
-
-    private static SpecException Invalid(string reason) => new("", $"{reason} No event was sent.", ProblemTypes.InvalidRequest);
 }
