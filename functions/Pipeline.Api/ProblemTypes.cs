@@ -43,7 +43,7 @@ public static class ProblemTypes
     public const string StorageUnavailable = Place + "storage-unavailable";
 
     /// <summary>503: an event hub cannot be reached at the moment; the header <c>Retry-After</c> says when to try again.</summary>
-    internal const string HubUnavailable = Place + "hub-unavailable";
+    public const string HubUnavailable = Place + "hub-unavailable";
 
     /// <summary>507: the store is full.</summary>
     public const string StorageFull = Place + "storage-full";

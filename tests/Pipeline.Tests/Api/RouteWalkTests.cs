@@ -48,6 +48,9 @@ public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeAp
                 // An analyst may cancel only their own queries.
                 if ((caller, route, method.Method) is ("analyst", "api/jobs/nothing", "DELETE"))
                     expected = HttpStatusCode.Forbidden;
+                // The walk has created this hub by now. It has no source on which a submitter could have a grant.
+                if ((caller, route) is ("submitter" or "user", "api/hubs/nothing/events"))
+                    expected = HttpStatusCode.Forbidden;
                 if (expected != actual)
                     faults.Add($"{method} {route} as {caller}: {actual}, not {expected} ({(int)answer.StatusCode})");
                 faults.AddRange(MissingHeaders(answer).Select(header => $"{method} {route} as {caller}: lacks {header}"));
