@@ -25,6 +25,7 @@ internal sealed partial class RouteProbes(AccessHistory history, string archive)
     [
         "GET openapi.json", "GET docs", "GET problems", "GET problems/{name}", "GET schemas", "GET schemas/{kind}", "GET health",
         "HEAD health", "GET metrics", "GET cluster", "GET hubs", "GET me", "GET groups", "GET grants", "POST grants", "PUT copies/{name}",
+        "POST hubs/{name}/events",
         "POST grid/volunteers", "GET grid/applications", "GET grid/key", "GET grid/statistics", "GET grid/leaderboard",
         "GET releases", "GET releases/{name}", "POST subjects/verify", "GET catalog/schemas", "POST preview", "GET operations/{id}",
         "GET datasets", "GET datasets/{name}/history", "GET datasets/{name}/policy", "GET datasets/{name}/pseudonyms",
