@@ -283,7 +283,8 @@ internal sealed class StreamStatements(
         var known = stored is { } running ? DefinedBy.Of(running)!.Sources : [];
         if (await new InliningCheck(streams).FindObstacleAsync(owner, all, known, ct) is { } reason) throw new SpecException("", reason);
         var spec = await new SpecLowering(all).LowerAsync(owner, stored, isDefined: owner == name, ct);
-        if (owner == name)
+        // Beside a changing view, all rows are stored, and follow the changes of a table too.
+        if (owner == name && changed.ViewInputs?.Any(input => !input.IsAppendOnly) != true)
             report.Notices.AddRange(spec["tables"]?.AsObject().Select(table => Lookup((string)table.Value!)).Distinct() ?? []);
         var (view, isNew) = await streams.PutAsync(stream, JsonSerializer.SerializeToUtf8Bytes(spec), isTrial: true, ct);
         report.Show($"Stream {stream}: {view.Change}", spec);

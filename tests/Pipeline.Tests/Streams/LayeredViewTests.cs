@@ -100,13 +100,19 @@ public sealed class LayeredViewTests : StreamingApp
         await SqlAsync($"create materialized view stored as {Query}", "drop table per_page", PerPage);
 
         Assert.Contains("drop it and create it again", await NoticesAsync($"create or replace materialized view stored as {Query}"));
-        Assert.DoesNotContain("does not follow", await NoticesAsync($"create materialized view breaches as {Query}"));
+        Assert.DoesNotMatch("does not follow|lookup", await NoticesAsync($"create materialized view breaches as {Query}"));
+        await SqlAsync(
+            "create materialized view room as select sum(most - n) as n from per_page join limits using (page)",
+            "create materialized view all_clicks as from clicks");
+        Assert.Contains("is a lookup", await NoticesAsync("create materialized view met as from all_clicks join limits using (page)"));
         await SendAsync("""{"page": "a", "n": 150}""");
         await SqlAsync("flush");
 
         Assert.Equal(("a,150", ""), (await App.QueryAsync("from breaches"), await App.QueryAsync("from stored")));
         await SqlAsync("update limits set most = 200");
         await ExpectAsync("0", "select count(*) from breaches");
+        await ExpectAsync("50", "from room");
+        Assert.Equal("a,150,100", await App.QueryAsync("from met"));
     }
 
     [Fact]
