@@ -31,13 +31,6 @@ internal sealed class BlobListener(
 
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(10);
 
-    // A file of this age or less may still be being written by a program that does not rename it into place.
-    private static readonly TimeSpan s_settleTime = TimeSpan.FromMilliseconds(100);
-
-    // Every file of an upload signals a change, and every look lists them all. So changes are debounced, the longer the more there is.
-    private const int ObjectsPerDebounce = 1_000;
-    private static readonly TimeSpan s_debounce = TimeSpan.FromMilliseconds(200);
-
     private static readonly JsonSerializerOptions s_json = new() { WriteIndented = true };
 
     private readonly BlobPathPattern _pattern = ((BlobTriggerBinding)function.Trigger).Pattern;
@@ -95,7 +88,7 @@ internal sealed class BlobListener(
                 failing = true;
             }
 
-            await PauseAsync(pace.Next(listing, Stopwatch.GetElapsedTime(started), listing.IsSettled ? null : s_settleTime), listing);
+            await PauseAsync(pace.Next(listing, Stopwatch.GetElapsedTime(started)), listing);
         }
     }
 
@@ -109,7 +102,7 @@ internal sealed class BlobListener(
 
         async Task ChangedAsync(DirectoryWatch watch)
         {
-            await Task.Delay(listing.Objects / ObjectsPerDebounce * s_debounce, time, done.Token);
+            await Task.Delay(ListingPace.Debounce(listing), time, done.Token);
             await watch.ChangedAsync(done.Token);
         }
     }
@@ -151,7 +144,7 @@ internal sealed class BlobListener(
     private static bool IsFresh(ObjectInfo found)
     {
         var age = TimeProvider.System.GetUtcNow() - found.LastModified;
-        return age >= TimeSpan.Zero && age < s_settleTime;
+        return age >= TimeSpan.Zero && age < ListingPace.SettleTime;
     }
 
     private void Begin(BlobTriggerInput input, int attempts)

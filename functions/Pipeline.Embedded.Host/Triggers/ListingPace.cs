@@ -4,11 +4,16 @@ namespace Pipeline.Embedded.Triggers;
 /// <param name="isRemote">Whether the store is a storage account, which bills each listing and reports no changes.</param>
 internal sealed class ListingPace(bool isRemote)
 {
+    /// <summary>A file of this age or less may still be being written by a program that does not rename it into place.</summary>
+    public static readonly TimeSpan SettleTime = TimeSpan.FromMilliseconds(100);
+
     private const double IdleObjectsPerSecond = 250;
+    private const int ObjectsPerDebounce = 1_000;
 
     // Listing takes a fiftieth of the time at most.
     private const int PausePerDuration = 50;
 
+    private static readonly TimeSpan s_debounce = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_directoryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_remotePause = TimeSpan.FromSeconds(2);
 
@@ -18,14 +23,18 @@ internal sealed class ListingPace(bool isRemote)
     /// <summary>The pause after a listing.</summary>
     /// <param name="listing">What it has found.</param>
     /// <param name="duration">How long it took.</param>
-    /// <param name="minPause">The pause after a quick listing, in place of the store's default.</param>
-    public TimeSpan Next(Listing listing, TimeSpan duration, TimeSpan? minPause = null)
+    public TimeSpan Next(Listing listing, TimeSpan duration)
     {
         // The quicker of two counts, since the first connects to the store and any may meet a busy moment.
         var byDuration = PausePerDuration * Min(duration, _lastDuration);
         _lastDuration = duration;
-        return Max(byDuration, minPause ?? (isRemote ? BackOff(listing) : s_directoryPause));
+        // No further change will signal a file that was too young, so its pause must not grow with the load of the machine.
+        if (!listing.IsSettled) return Max(SettleTime, Debounce(listing));
+        return Max(byDuration, isRemote ? BackOff(listing) : s_directoryPause);
     }
+
+    /// <summary>How long a change waits. Every file of an upload signals one, and every look lists them all.</summary>
+    public static TimeSpan Debounce(Listing listing) => listing.Objects / ObjectsPerDebounce * s_debounce;
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 

@@ -97,6 +97,17 @@ public sealed class BlobTriggerTests : IDisposable
     }
 
     [Fact]
+    public void Pause_ForAFileThatIsTooYoung_DoesNotGrowOnABusyMachine()
+    {
+        var (pace, slow) = (new ListingPace(isRemote: false), TimeSpan.FromMilliseconds(260));
+        pace.Next(new Listing(40, HasArrivals: false, IsSettled: true), slow);
+
+        Assert.Equal(TimeSpan.FromSeconds(13), pace.Next(new Listing(40, HasArrivals: false, IsSettled: true), slow));
+        Assert.Equal(ListingPace.SettleTime, pace.Next(new Listing(41, HasArrivals: false, IsSettled: false), slow));
+        Assert.Equal(TimeSpan.FromSeconds(2), pace.Next(new Listing(10_000, HasArrivals: false, IsSettled: false), slow));
+    }
+
+    [Fact]
     public async Task Blob_EachVersion_RunsOnceAlsoOverRestarts()
     {
         await using (var first = await StartAsync(typeof(Inbox)))
