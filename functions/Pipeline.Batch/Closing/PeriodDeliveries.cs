@@ -1,4 +1,5 @@
 using BitFaster.Caching.Lru;
+using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -46,42 +47,23 @@ internal sealed class PeriodDeliveries(DatasetCatalog datasets, DeltaSnapshot ta
 
     private bool IsPartition(ColumnSchema column) => table.Metadata.PartitionColumns.Contains(column.Name);
 
-    private async Task<List<RowGroupStatistics>> ReadStatisticsAsync(
-        DeltaAdd merged, List<UploadPart> parts, List<ColumnSchema> columns, CancellationToken ct)
-    {
-        var snapshot = DatasetCatalog.SnapshotOf(table, [merged]);
-        var (schema, file) = (snapshot.Table("t"), (await datasets.LoadAsync(snapshot.Files, ct))[0]);
-        using var folder = TaskFolder.Create();
-        var slice = file.Slice(columns.Where(column => !IsPartition(column)));
-        var local = await new ParquetFetcher(datasets.Store, datasets.Footers).FetchAsync(slice, folder, ct);
-        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
-        session.AddTable(schema, [local.ToFile(schema.PartitionColumns, file.Partition)]);
-        return await session.RunAsync(SelectStatistics(parts, columns), reader =>
+    private Task<List<RowGroupStatistics>> ReadStatisticsAsync(
+        DeltaAdd merged, List<UploadPart> parts, List<ColumnSchema> columns, CancellationToken ct) =>
+        CalendarColumns.QueryAsync(datasets, table, merged, columns, SelectStatistics(parts, columns), reader =>
         {
             var all = new List<RowGroupStatistics>();
-            while (reader.Read())
-            {
-                var known = columns.Index().ToDictionary(column => column.Item.Name, column => StatisticsAt(1 + (3 * column.Index)));
-                all.Add(new RowGroupStatistics(reader.GetInt64(0), known));
-            }
-
+            while (reader.Read()) all.Add(CalendarColumns.ReadStatistics(reader, columns));
             return all;
-
-            ColumnStatistics StatisticsAt(int first) => new(Text(first), Text(first + 1), reader.GetInt64(first + 2));
-
-            string? Text(int ordinal) => reader.IsDBNull(ordinal) ? null : reader.GetString(ordinal);
         }, ct);
-    }
 
-    // One row for each part: its number of rows, and the minimum, the maximum and the nulls of each column.
+    // One row for each part.
     private static string SelectStatistics(List<UploadPart> parts, List<ColumnSchema> columns)
     {
         var starts = new List<long> { 0 };
         foreach (var part in parts.SkipLast(1)) starts.Add(starts[^1] + part.Rows);
         var values = columns.Select((column, i) => $"{SqlText.Name(column.Name)} AS c{i}");
-        var aggregates = columns.Select((_, i) => $"CAST(min(c{i}) AS VARCHAR), CAST(max(c{i}) AS VARCHAR), count(*) - count(c{i})");
         return $"""
-            SELECT count(*), {string.Join(", ", aggregates)}
+            SELECT {CalendarColumns.Aggregates(columns)}
             FROM (SELECT row_number() OVER () - 1 AS n, {string.Join(", ", values)} FROM t)
             ASOF JOIN (SELECT unnest([{string.Join(", ", starts.Select(SqlText.Number))}]) AS first_row) ON n >= first_row
             GROUP BY first_row ORDER BY first_row

@@ -48,7 +48,8 @@ internal static class OutputReads
         (plan.Sources ?? []).Where(source => source is { Via: null, Through: null, ReadBy: null }).Select(source => source.Name))];
 
     /// <summary>The actions that record the reads of a job's change to its output.</summary>
-    public static IEnumerable<DeltaTransaction> Record(BatchPlan plan, DeltaSnapshot? table, TableChange change)
+    public static async Task<IEnumerable<DeltaTransaction>> RecordAsync(
+        BatchPlan plan, DeltaSnapshot? table, TableChange change, CancellationToken ct)
     {
         var partitions = ReadRecord.KeysOf(change.Added);
         var replacesPartitions = plan.Output!.Mode == BatchOutputSpec.ReplacePartitions;
@@ -56,10 +57,17 @@ internal static class OutputReads
         var addsPeriod = plan.Reads?.Any(read => read.Period is not null) == true && change.PartitionBy is { Count: > 0 }
             && !partitions.Intersect(ReadRecord.KeysOf(table?.Files.Values ?? [])).Any();
         if (plan.Reads is { } reads && (replacesPartitions || addsPeriod) && !change.IsWhole)
-            return partitions.Count == 0 ? [] : new ReadRecord(partitions, reads, ReplacesAll: false).StoreIn(table);
+        {
+            var record = new ReadRecord(partitions, reads, ReplacesAll: false);
+            return partitions.Count > 0 || record.IsOfEmptyPeriod() ? await StoreAsync(record) : [];
+        }
+
         if (!change.IsWhole) return ReadRecord.AfterMixing(table, change.Sources, change.Added);
         var isRecorded = plan.Reads is { Count: > 0 } && (plan.Output.Mode != BatchOutputSpec.Append || addsPeriod);
         if (!isRecorded) return ReadRecord.Reset(table);
-        return new ReadRecord(partitions, plan.Reads!, ReplacesAll: !replacesPartitions).StoreIn(table);
+        return await StoreAsync(new ReadRecord(partitions, plan.Reads!, ReplacesAll: !replacesPartitions));
+
+        async Task<IEnumerable<DeltaTransaction>> StoreAsync(ReadRecord record) =>
+            record.StoreIn(table, record.ReplacesAll ? [] : await EmptyPeriods.FindCoveredAsync(plan, table, ct));
     }
 }

@@ -150,7 +150,8 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
             DeclaresTypes = whole ? false : null,
             Transactions = [.. positions.UnionBy(invalidated, txn => txn.AppId)],
         };
-        return Describe(change with { Transactions = [.. change.Transactions, .. OutputReads.Record(plan, table, change)] });
+        var reads = await OutputReads.RecordAsync(plan, table, change, ct);
+        return Describe(change with { Transactions = [.. change.Transactions, .. reads] });
 
         // An incremental run does not write the rows of an earlier one again.
         bool IsRepeated(DeltaAdd file) => plan.Positions.Count == 0 && BatchFiles.IsOf(run.JobId, file.Path);

@@ -26,7 +26,7 @@ internal sealed class ReadChecks(DatasetCatalog datasets, DeltaSnapshot? result)
     private static readonly ConditionalWeakTable<LogCache, ConcurrentLru<string, Verdict>> s_verdicts = [];
 
     private readonly ConcurrentLru<string, Verdict> _verdicts = s_verdicts.GetValue(datasets.Log.Cache, _ => new(capacity: 16_384));
-    private readonly ConcurrentDictionary<(string Dataset, long Version), Lazy<Task<TableCommit?>>> _commits = [];
+    private readonly ConcurrentDictionary<string, SourceCommits> _sources = [];
 
     private string Path => $"{Folder}{Fingerprint.Of(TableLineage.IdOf(result!.Metadata))}.json";
 
@@ -66,46 +66,40 @@ internal sealed class ReadChecks(DatasetCatalog datasets, DeltaSnapshot? result)
         if (!verdict.HasChanged && source.Version - verdict.Version > CommitsAtOnce)
             verdict = verdict with { Version = Math.Max(verdict.Version, (await ReadSavedAsync(ct)).GetValueOrDefault(key)) };
         if (source.Version - verdict.Version > maxCommits) return verdict with { HasChanged = true };
+        var log = _sources.GetOrAdd(source.Dataset, _ => new SourceCommits(datasets, source));
         while (!verdict.HasChanged && verdict.Version < source.Version)
         {
-            // The first commit after a read without a period is most likely a change.
-            var count = (int)Math.Min(source.Version - verdict.Version, read.Period is null ? 1 : CommitsAtOnce);
+            // The first commit after a read without a period is most likely a change. The batches of all other reads end together.
+            var batch = read.Period is null ? 1 : CommitsAtOnce - (verdict.Version % CommitsAtOnce);
+            var count = (int)Math.Min(source.Version - verdict.Version, batch);
             var versions = Enumerable.Range(1, count).Select(step => verdict.Version + step).ToList();
-            var commits = await Concurrent.SelectAsync(versions, version => CommitAtAsync(source, version, ct), ct);
-            if (commits.All(commit => commit is { Kind: not CommitKind.Erased }))
-            {
-                verdict = new Verdict(versions[^1], await ChangesAsync(read, source, verdict.Version, commits!, ct));
-            }
-            else
-            {
-                var saved = (await ReadSavedAsync(ct)).GetValueOrDefault(key);
-                verdict = new Verdict(saved, HasChanged: saved <= verdict.Version);
-            }
-
+            var commits = await Concurrent.SelectAsync(versions, version => log.AtAsync(version, ct), ct);
+            var isKnown = commits.All(commit => commit is { Kind: not CommitKind.Erased });
+            // The check of a removal reads an earlier version, and perhaps data files.
+            var isCheap = isKnown && (read.Period is null || commits.All(commit => commit!.Removed.Count == 0));
+            var saved = isCheap ? 0 : (await ReadSavedAsync(ct)).GetValueOrDefault(key);
+            verdict = saved > verdict.Version ? new Verdict(saved, HasChanged: false)
+                : new Verdict(versions[^1], !isKnown || await ChangesAsync(read, log, verdict.Version, commits!, ct));
             _verdicts.AddOrUpdate(key, verdict);
         }
 
         return verdict;
     }
 
-    private async Task<bool> ChangesAsync(
-        SourceRead read, DeltaSnapshot source, long before, IReadOnlyList<TableCommit> commits, CancellationToken ct)
+    private static async Task<bool> ChangesAsync(
+        SourceRead read, SourceCommits log, long before, IReadOnlyList<TableCommit> commits, CancellationToken ct)
     {
         if (!commits.Any(commit => commit.ChangesRows)) return false;
         if (read.Period is null) return true;
         try
         {
-            var diff = await TableDiff.OfAsync(datasets.Log, source, before, commits, ct);
-            return await read.MayNeedAnyAsync(source, [.. diff.Added, .. diff.Removed], ct);
+            return await log.MayChangeAsync(read, before, commits, ct);
         }
         catch (UntrackedRowsException)
         {
             return true;
         }
     }
-
-    private Task<TableCommit?> CommitAtAsync(DeltaSnapshot source, long version, CancellationToken ct) =>
-        _commits.GetOrAdd((source.Dataset, version), _ => new(() => datasets.Log.CommitAtAsync(source, version, ct))).Value;
 
     private Task<Dictionary<string, long>> ReadSavedAsync(CancellationToken ct) => result is null
         ? Task.FromResult<Dictionary<string, long>>([])

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -7,7 +8,7 @@ namespace Pipeline.Jobs;
 /// <param name="datasets">The app's catalog.</param>
 /// <param name="table">The table.</param>
 /// <param name="hasTarget">Whether a freshness target says how far the table's last write may be behind.</param>
-internal sealed class SourceLag(DatasetCatalog datasets, DeltaSnapshot table, bool hasTarget)
+internal sealed partial class SourceLag(DatasetCatalog datasets, DeltaSnapshot table, bool hasTarget)
 {
     private const int MaxShownPartitions = 3;
 
@@ -36,13 +37,15 @@ internal sealed class SourceLag(DatasetCatalog datasets, DeltaSnapshot table, bo
 
     private async Task<string?> FindByRecordsAsync(List<ReadRecord> records, CancellationToken ct)
     {
-        if (table.Metadata.PartitionColumns.Count == 0 || table.Files.Count == 0)
+        if (table.Metadata.PartitionColumns.Count == 0 || (table.Files.Count == 0 && records.Count == 1))
         {
             return !hasTarget && await IsBehindAsync(records[0], ct)
                 ? $"a source of '{table.Dataset}' has changed since it was written." : null;
         }
 
-        var isBehind = await Concurrent.SelectAsync(records, record => IsBehindAsync(record, ct), ct);
+        // The oldest record comes first, because its check reads the commits that the others need.
+        var isBehind = await Concurrent.SelectAsync([.. records.AsEnumerable().Reverse()], record => IsBehindAsync(record, ct), ct);
+        Array.Reverse(isBehind);
         var latest = records.Index().SelectMany(one => one.Item.Partitions, (one, key) => (Key: key, one.Index))
             .DistinctBy(one => one.Key).ToDictionary();
         var behind = new List<DeltaAdd>();
@@ -55,7 +58,10 @@ internal sealed class SourceLag(DatasetCatalog datasets, DeltaSnapshot table, bo
             if (lacksChanges && !isAllowed) behind.Add(files.First());
         }
 
-        return behind.Count == 0 ? null : Describe(behind);
+        var filled = records.Index().Where(one => one.Item.IsOfEmptyPeriod() && isBehind[one.Index] && !(hasTarget && one.Index == 0))
+            .Select(one => one.Item).ToList();
+        if (behind.Count == 0) return filled.Count == 0 ? null : Describe(filled);
+        return filled.Count == 0 ? Describe(behind) : $"{Describe(behind)} Also, {Describe(filled)}";
     }
 
     // A table that was written as a whole is a snapshot, unless it is about a period, or files are delivered to one of its sources.
@@ -89,8 +95,22 @@ internal sealed class SourceLag(DatasetCatalog datasets, DeltaSnapshot table, bo
         var names = snapshot.Files.Select(file => string.Join('/', snapshot.PartitionColumns.Zip(file.Partition)
                 .Where(pair => shown.Contains(pair.First)).Select(pair => $"{pair.First}={pair.Second ?? "null"}")))
             .Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal).ToList();
-        var listed = string.Join(", ", names.Take(MaxShownPartitions)) + (names.Count > MaxShownPartitions ? ", …" : "");
         return $"a source of '{table.Dataset}' has changed for {ReadReport.Plural(partitions.Count, "partition")}"
-            + $"{(names.Count > 0 ? $" ({listed})" : "")}. Run the job again for each, and delete the rows of those for which it finds none.";
+            + $"{Listed(names)}. Run the job again for each, and delete the rows of those for which it finds none.";
     }
+
+    // Such a period has no partition, so the dates in its filter name it.
+    private string Describe(List<ReadRecord> emptyPeriods)
+    {
+        var dates = emptyPeriods.SelectMany(record => record.Reads).SelectMany(read => Date().Matches(read.Period?.Predicate ?? ""))
+            .Select(date => date.Value).Distinct().Order(StringComparer.Ordinal).ToList();
+        return $"a source of '{table.Dataset}' has changed for {ReadReport.Plural(emptyPeriods.Count, "period")} in which the job found "
+            + $"no rows{Listed(dates)}. Run the job again for each.";
+    }
+
+    private static string Listed(List<string> names) => names.Count == 0 ? ""
+        : $" ({string.Join(", ", names.Take(MaxShownPartitions))}{(names.Count > MaxShownPartitions ? ", …" : "")})";
+
+    [GeneratedRegex("(?<=')[0-9]{4}-[0-9]{2}(?:-[0-9]{2})?")]
+    private static partial Regex Date();
 }

@@ -10,6 +10,9 @@ namespace Pipeline.Storage;
 /// <param name="ReplacesAll">Whether the job wrote the whole table.</param>
 internal sealed record ReadRecord(IReadOnlyList<string> Partitions, IReadOnlyList<SourceRead> Reads, bool ReplacesAll)
 {
+    /// <summary>The limit of a table's records of runs without rows, of which the oldest go.</summary>
+    public const int MaxEmptyPeriods = 100;
+
     private const string Prefix = DeltaTransaction.ReadPrefix;
 
     private static readonly ConditionalWeakTable<DeltaSnapshot, List<(DeltaTransaction Stored, ReadRecord Record)>> s_parsed = [];
@@ -48,15 +51,22 @@ internal sealed record ReadRecord(IReadOnlyList<string> Partitions, IReadOnlyLis
         return KeysOf(changed) is [_, ..] partitions ? new ReadRecord(partitions, Reads: [], ReplacesAll: false).StoreIn(table) : [];
     }
 
-    /// <summary>The actions that store it, and that remove the records which then count for no partition.</summary>
-    public IEnumerable<DeltaTransaction> StoreIn(DeltaSnapshot? table)
+    /// <summary>Whether the job has found no rows in a period. The record then stands for the partitions that late rows would have.</summary>
+    public bool IsOfEmptyPeriod() => Partitions.Count == 0 && Reads.Any(read => read.Period is not null);
+
+    /// <summary>The actions that store it, and that remove the records which then count for no partition and no empty period.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="covered">The records of the empty periods that this record's job has read again; null for none.</param>
+    public IEnumerable<DeltaTransaction> StoreIn(DeltaSnapshot? table, IEnumerable<ReadRecord>? covered = null)
     {
         var earlier = Parse(table);
         var id = Prefix + JsonSerializer.Serialize(this, JsonSerializerOptions.Web);
         var open = ReplacesAll ? [] : KeysOf(table?.Files.Values ?? []).Except(Partitions).ToHashSet();
+        var empty = Of(table).Where(record => !ReplacesAll && record.IsOfEmptyPeriod()).Except(covered ?? [])
+            .Take(MaxEmptyPeriods - (IsOfEmptyPeriod() ? 1 : 0)).ToHashSet();
         foreach (var (stored, record) in earlier.Where(one => one.Stored.AppId != id))
         {
-            if (!open.Overlaps(record.Partitions)) yield return Removal(stored);
+            if (!open.Overlaps(record.Partitions) && !empty.Contains(record)) yield return Removal(stored);
             open.ExceptWith(record.Partitions);
         }
 

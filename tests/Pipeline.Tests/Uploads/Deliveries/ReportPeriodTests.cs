@@ -40,6 +40,106 @@ public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<Shar
         Assert.Contains("2 partitions", await WarningAsync("sales_report"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("first", "date", false)]
+    [InlineData("later", "date", true)]
+    [InlineData("timed", "timestamp", true)]
+    public async Task Month_WhoseRunFoundNoRows_IsStaleFromItsLateFile_UntilItIsComputedAgain(string table, string type, bool isSecond)
+    {
+        var (folder, report) = (new DeliveryFolder(_cluster, table), $"{table}_report");
+        await _session.RunAsync($"create table {table} (day {type}, amount int)");
+        await folder.DeliverAsync("10-03.csv", $"{Header}2026-10-03,1\n");
+        if (isSecond) await ReportAsync(table, "2026-10-01");
+        await ReportAsync(table, "2026-11-01");
+        await folder.DeliverAsync("12-03.csv", $"{Header}2026-12-03,7\n");
+        await ReportAsync(table, "2027-01-01");
+        Assert.Null(await WarningAsync(report));
+
+        await folder.DeliverAsync("11-04.csv", $"{Header}2026-11-04,50\n");
+        Assert.Contains("1 period in which the job found no rows (2026-11-", await WarningAsync(report), StringComparison.Ordinal);
+        await ReportAsync(table, "2026-12-01");
+        Assert.Contains("1 period in which the job found no rows (2026-11-", await WarningAsync(report), StringComparison.Ordinal);
+
+        await ReportAsync(table, "2026-11-15");
+        Assert.Null(await WarningAsync(report));
+        Assert.Single(ReadRecord.Of(await FindAsync(report)), record => record.IsOfEmptyPeriod());
+    }
+
+    [Fact]
+    public async Task EmptyMonth_IsCovered_OnlyByARunThatReadsAllOfIt()
+    {
+        var folder = new DeliveryFolder(_cluster, "gaps");
+        await folder.DeliverAsync("10-03.csv", $"{Header}2026-10-03,1\n");
+        await ReportAsync("gaps", "2026-11-01");
+        await folder.DeliverAsync("11-30.csv", $"{Header}2026-11-30,50\n");
+
+        await ReportAsync("gaps", "2026-11-30", filter: "day < $day::date");
+        Assert.Contains("found no rows", await WarningAsync("gaps_report"), StringComparison.Ordinal);
+
+        await ReportAsync("gaps", "2026-11-30", filter: "day <= $day::date");
+        Assert.Null(await WarningAsync("gaps_report"));
+    }
+
+    [Fact]
+    public async Task Month_ThatACorrectionHasEmptied_IsFreshOnceItsRowsAreDeleted_AndStillWatched()
+    {
+        var folder = new DeliveryFolder(_cluster, "voided");
+        await folder.DeliverAsync("11-03.csv", $"{Header}2026-11-03,100\n");
+        await ReportAsync("voided", "2026-11-01");
+        await folder.DeliverAsync("11-03.csv", $"{Header}2026-12-03,100\n");
+        await ReportAsync("voided", "2026-11-01");
+        Assert.Contains("delete the rows", await WarningAsync("voided_report"), StringComparison.Ordinal);
+
+        await _session.RunAsync("delete from voided_report where month_end = '2026-11-30'");
+        Assert.Null(await WarningAsync("voided_report"));
+
+        await folder.DeliverAsync("11-04.csv", $"{Header}2026-11-04,50\n");
+        Assert.NotNull(await WarningAsync("voided_report"));
+    }
+
+    [Theory]
+    [InlineData("merged", "date", "correction")]
+    [InlineData("erased", "timestamp", "file")]
+    [InlineData("pruned", "date", "rows")]
+    public async Task Month_ThatACompactionHasMergedWithAnother_IsStaleOnlyWhenItLosesRows(string table, string type, string removal)
+    {
+        var folder = new DeliveryFolder(_cluster, table);
+        await _session.RunAsync($"create table {table} (day {type}, amount int)");
+        foreach (var day in (string[])["10-03", "11-03", "11-04", "12-03", "12-04"])
+            await folder.CopyAsync($"{day}.csv", $"{Header}2026-{day},100\n");
+        await folder.LoadAsync();
+        await ReportAsync(table, "2026-11-01");
+        await _session.RunAsync($"optimize {table}");
+        await _cluster.SettleAsync();
+        Assert.Single((await FindAsync(table))!.Files);
+
+        await RemoveAsync("12-03");
+        await RemoveAsync("10-03");
+        Assert.Null(await WarningAsync($"{table}_report"));
+
+        await RemoveAsync("11-04");
+        Assert.Contains("month_end=2026-11-30", await WarningAsync($"{table}_report"), StringComparison.Ordinal);
+
+        Task RemoveAsync(string day) => removal switch
+        {
+            "correction" => folder.DeliverAsync($"{day}.csv", $"{Header}2027-{day},1\n"),
+            "file" => folder.DeleteFileAsync($"{day}.csv"),
+            _ => _session.RunAsync($"delete from {table} where day = '2026-{day}'"),
+        };
+    }
+
+    [Fact]
+    public async Task Month_InAMergedFile_IsStaleAfterAnUpdateThatKeepsItsNumberOfRows()
+    {
+        var folder = new DeliveryFolder(_cluster, "edited");
+        await folder.DeliverAsync("a.csv", $"{Header}2026-11-03,100\n2026-12-03,7\n");
+        await ReportAsync("edited", "2026-11-01");
+
+        await _session.RunAsync("update edited set amount = 90 where amount = 100");
+
+        Assert.NotNull(await WarningAsync("edited_report"));
+    }
+
     [Fact]
     public async Task Month_StaysStale_WhenAStatementAddsToAnotherMonth()
     {
@@ -136,11 +236,11 @@ public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<Shar
         return (await new DeliveryFolder(_cluster, table).QueryAsync($"from {table}")).Warnings?.Single();
     }
 
-    private async Task ReportAsync(string table, string day) => Assert.Equal(new Reply.Done(), await _session.SendAsync(
-        HttpMethod.Post, "jobs", $$"""
+    private async Task ReportAsync(string table, string day, string filter = "last_day(day) = last_day($day)") =>
+        Assert.Equal(new Reply.Done(), await _session.SendAsync(HttpMethod.Post, "jobs", $$"""
         { "kind": "batch", "name": "report", "parameters": { "day": "{{day}}" },
           "query": ["select last_day(day) as month_end, sum(amount) as total from {{table}}",
-                    "where last_day(day) = last_day($day) group by all"],
+                    "where {{filter}} group by all"],
           "output": { "dataset": "{{table}}_report", "partitionBy": ["month_end"], "mode": "replace-partitions" } }
         """));
 }
