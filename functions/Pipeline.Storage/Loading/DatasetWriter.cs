@@ -18,6 +18,7 @@ public sealed class DatasetWriter(
     private readonly DatasetPseudonyms _pseudonyms = pseudonyms ?? DatasetPseudonyms.FromEnvironment(store);
 
     private readonly UploadTarget _target = new(store, listing, catalog);
+    private readonly ClosedLogGuard _closedLogs = new(listing.Log);
 
     /// <summary>The constructor of version 1.0. It pseudonymises with the key settings of the environment.</summary>
     [Obsolete("Pass the app's DatasetPseudonyms.")]
@@ -358,7 +359,7 @@ public sealed class DatasetWriter(
         if (DeltaPath.IsInLogFolder(target)) await tables.Deletion.RemoveVacantLogAsync(dataset, minAge: null, ct);
         try
         {
-            var written = await catalog.Names.CreateAsync(dataset, () => listing.Log.Writer.UploadAsync(dataset, target, file, ct), ct);
+            var written = await _closedLogs.WriteAsync(dataset, target, file, UploadAsync, ct);
             listing.Log.Forget(dataset);
             if (!await IsProtectedAsync(dataset, ct)) return written;
             await listing.Log.Writer.DeleteAsync(target, CancellationToken.None);
@@ -373,6 +374,9 @@ public sealed class DatasetWriter(
             throw new IncompatibleColumnsException($"Dataset '{dataset}' has a different history from the table being uploaded: "
                 + $"'{target}' differs.{deleted} Delete the dataset first, or give the table another name.");
         }
+
+        Task<ObjectInfo> UploadAsync() =>
+            catalog.Names.CreateAsync(dataset, () => listing.Log.Writer.UploadAsync(dataset, target, file, ct), ct);
     }
 
     // Grants rely on the owner and the lineage in a log.

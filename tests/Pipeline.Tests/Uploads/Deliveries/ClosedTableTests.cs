@@ -45,6 +45,34 @@ public sealed class ClosedTableTests(SharedCluster shared) : IClassFixture<Share
     }
 
     [Fact]
+    public async Task UploadedLog_CannotChangeAClosedTable_ButMayCloseAndReopenANewOne()
+    {
+        const string Reopen = "alter table sealed set tblproperties ('pipeline.closed' = 'false')";
+        await _session.RunAsync("create table sealed as select 1 n", Close("sealed"));
+        var table = await LogOfAsync("sealed");
+        var removal = $$$"""{"remove":{"path":"{{{table.Files.Values.Single().Path}}}","dataChange":true}}""";
+
+        var reply = await UploadAsync("sealed", table.Version + 1, removal);
+
+        Assert.Contains("is closed", Assert.IsType<Reply.Failed>(reply).Message);
+        Assert.Equal("1", await _session.RunAsync("from sealed"));
+
+        await _session.RunAsync(Reopen, "delete from sealed");
+        for (var version = 0; version <= table.Version + 2; version++)
+        {
+            var entry = await shared.Cluster.Storage.Objects.TryReadAllAsync(
+                DatasetFolders.Container, DeltaPath.Commit("sealed", version), default);
+            Assert.IsType<Reply.Done>(await UploadAsync("twin", version, System.Text.Encoding.UTF8.GetString(entry!)));
+            if (version == table.Version) Assert.IsType<Reply.Failed>(await UploadAsync("twin", version + 1, removal));
+        }
+
+        Assert.Empty((await LogOfAsync("twin")).Files);
+
+        Task<Reply> UploadAsync(string dataset, long version, string entry) =>
+            _session.SendAsync(HttpMethod.Put, $"datasets/{dataset}/files/_delta_log/{version:D20}.json", entry);
+    }
+
+    [Fact]
     public async Task Transaction_ThatHasWrittenBeforeTheClosing_CannotCommit()
     {
         var writer = new ClusterSession(shared.Cluster);
