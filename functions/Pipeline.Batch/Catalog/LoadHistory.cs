@@ -64,7 +64,8 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
     {
         var formerNames = file.FormerNames?.Select(RowOrigins.AsUploaded);
         var members = file.Members?.Select(member => new { member.Name, member.Hash, member.Rows });
-        var details = JsonSerializer.Serialize(new { file.Defects, file.Changes, members, formerNames, file.ZippedIn }, StoredJson.Options);
+        var details = JsonSerializer.Serialize(
+            new { file.Layout, file.Defects, file.Changes, members, formerNames, file.ZippedIn }, StoredJson.Options);
         return details == "{}" ? null : details;
     }
 

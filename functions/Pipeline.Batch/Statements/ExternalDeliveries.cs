@@ -106,7 +106,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
             try
             {
                 var (delivery, footer) = await ReadAsync(file, lenient, ct);
-                return record with { Rows = footer.Rows, Hash = delivery.Hash, TextHash = delivery.Findings.TextHash };
+                var found = delivery.Findings;
+                return record with { Rows = footer.Rows, Hash = found.Hash, TextHash = found.TextHash, LooseHash = found.LooseHash };
             }
             catch (StorageException e) when (FileValidator.IsOfFile(e))
             {

@@ -131,6 +131,7 @@ public sealed class ImportActivities(
             FirstRow = first,
             Parts = (int)((file.Length + PartBytes - 1) / PartBytes),
             Warnings = ReadWarnings.ForFile(file.Path, context.Report.Warnings),
+            Choices = context.Report.Layout.Count > 0 ? context.Report.Layout : null,
         };
     }
 
@@ -188,7 +189,7 @@ public sealed class ImportActivities(
             };
         }
 
-        await SaveFindingsAsync(new FileFindings(await HashPartAsync(file, part.Part, local, ct)));
+        await SaveFindingsAsync(new FileFindings(await HashPartAsync(file, part.Part, local, ct)) { Layout = file.Choices });
         var target = folder.File("part.parquet");
         // The next part's range starts one byte before this one's ends.
         var converted = file.Layout is null

@@ -39,14 +39,15 @@ internal static class ContentHash
             var hash = own.Finish();
             content.Position = 0;
             var ofText = TextHash.AppliesTo(name) ? await TextHash.OfAsync(content, ct) : hash;
-            members.Add(new ZipMember(name, hash, ofText == hash ? null : ofText));
+            var loose = TextHash.AppliesTo(name) ? await TextHash.LooseOfAsync(unpacked, ct) : hash;
+            members.Add(new ZipMember(name, hash, ofText == hash ? null : ofText, loose == ofText ? null : loose));
             content.Position = 0;
             if (Packed.Is(path, out _)) await whole.AppendAsync(content, ct);
         }
 
         if (members is not [var only]) return new(whole.Finish()) { Members = members };
         var isZip = path.EndsWith(".zip", StringComparison.OrdinalIgnoreCase);
-        return new(only.Hash) { TextHash = only.TextHash, Members = isZip ? members : null };
+        return new(only.Hash) { TextHash = only.TextHash, LooseHash = only.LooseHash, Members = isZip ? members : null };
     }
 
     /// <summary>Whether the hash of a file covers all its bytes, and not only a Parquet footer or some blocks.</summary>

@@ -1,7 +1,8 @@
 namespace Pipeline.Storage;
 
 /// <summary>Recognises moves, duplicates and corrections among the <see cref="FileRecord"/>s of a table, for every route.</summary>
-/// <remarks>Two files have the same content if their bytes are equal after decompression, apart from the line ends of text.</remarks>
+/// <remarks>Two files have the same content if their bytes are equal after decompression, apart from the line ends of text. Under
+/// another name, the encoding and blank lines may differ too. Under the same name, those may be what a correction changes.</remarks>
 /// <param name="table">The table.</param>
 /// <param name="isGone">Whether a loaded file is no longer where it was last seen.</param>
 internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<bool>> isGone)
@@ -12,7 +13,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     /// <summary>Whether a file has the content that was loaded under its name.</summary>
     public static bool HasSameHash(DeltaSnapshot table, Delivery file) =>
         file.Hash is not null && FileRecords.Of(table).GetValueOrDefault(file.Name) is { } old
-        && KeysOf(file.Name, old.Hash, old.TextHash).Intersect(KeysOf(file)).Any();
+        && KeysOf(file.Name, old.Hash, old.TextHash).Intersect(KeysOf(file.Name, file.Hash, file.Findings.TextHash)).Any();
 
     /// <summary>The archived files under whose former names some deliveries have other content, and so correct them.</summary>
     public static List<FileRecord> FindCorrected(DeltaSnapshot table, IEnumerable<Delivery> files)
@@ -46,7 +47,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         });
     }
 
-    /// <summary>The files with a new name and the content of one that is gone, by former name.</summary>
+    /// <summary>The files with a new name and the content of one that is gone, or that they only compress, by former name.</summary>
     public async Task<Dictionary<string, Delivery>> FindMovesAsync(IEnumerable<Delivery> files, CancellationToken ct)
     {
         var moves = new Dictionary<string, Delivery>();
@@ -56,7 +57,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
             .SelectMany(file => KeysOf(file).SelectMany(key => byContent[key]), (file, old) => (New: file, Old: old)).ToList();
         var gone = await FindGoneAsync(pairs.Select(pair => pair.Old), ct);
         var moved = new HashSet<string>();
-        foreach (var (file, old) in pairs.Where(pair => gone.Contains(pair.Old)))
+        foreach (var (file, old) in pairs.Where(pair => gone.Contains(pair.Old) || IsCompressed(pair.Old, pair.New)))
         {
             if ((file.IsParquet || !IsDataFile(old)) && !moves.ContainsKey(old.Name) && moved.Add(file.Name)) moves[old.Name] = file;
         }
@@ -108,17 +109,21 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         files.SelectMany(file => file.FormerNames ?? [], (file, name) => (file, name)).ToLookup(one => one.name, one => one.file);
 
     private static ILookup<string, FileRecord> ByContent(IEnumerable<FileRecord> files) => files
-        .SelectMany(file => file.Rows == 0 ? [] : KeysOf(file.Name, file.Hash, file.TextHash, file.ChangedHash), (file, key) => (file, key))
+        .SelectMany(file => file.Rows == 0 ? [] : KeysOf(file).Concat(KeysOf(file.Name, file.ChangedHash)), (file, key) => (file, key))
         .ToLookup(one => one.key, one => one.file);
 
-    private static List<string> KeysOf(FileRecord file) => file.Rows == 0 ? [] : KeysOf(file.Name, file.Hash, file.TextHash);
+    private static List<string> KeysOf(FileRecord file) => file.Rows == 0 ? [] : KeysOf(file.Name, file.Hash, file.TextHash, file.LooseHash);
 
-    private static List<string> KeysOf(Delivery file) => KeysOf(file.Name, file.Hash, file.Findings.TextHash);
+    private static List<string> KeysOf(Delivery file) => KeysOf(file.Name, file.Hash, file.Findings.TextHash, file.Findings.LooseHash);
 
-    private static List<string> KeysOf(string zip, ZipMember member) => KeysOf(zip, member.Hash, member.TextHash);
+    private static List<string> KeysOf(string zip, ZipMember member) => KeysOf(zip, member.Hash, member.TextHash, member.LooseHash);
 
     private static List<string> KeysOf(string name, params string?[] hashes) =>
         [.. hashes.OfType<string>().Select(hash => FileRecord.ContentKeyOf(name, hash))];
+
+    // gzip -k keeps the original, which may be deleted at any time afterwards.
+    private static bool IsCompressed(FileRecord original, Delivery file) =>
+        Packed.Is(RowOrigins.AsUploaded(file.Name), out var inner) && inner == original.ShownName() && original.Bytes == 0;
 
     private bool IsNew(Delivery file) => _records.GetValueOrDefault(file.Name)?.IsSkipped() != false;
 

@@ -16,6 +16,7 @@ internal enum FileDefectKind
     ErrorCells,
     UnsavedFormulas,
     Subtotals,
+    TotalRow,
 
     /// <summary>COPY INTO has left it out. The reason may quote values, so the log does not have it.</summary>
     Skipped,
@@ -41,7 +42,7 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
     public bool IsAllowedBy(LoadOptions options) => Kind switch
     {
         FileDefectKind.MissingColumns or FileDefectKind.TruncatedRow or FileDefectKind.ShortRows or FileDefectKind.ErrorCells
-            or FileDefectKind.UnsavedFormulas => options.MissingColumns == LoadPolicy.Allow,
+            or FileDefectKind.UnsavedFormulas or FileDefectKind.TotalRow => options.MissingColumns == LoadPolicy.Allow,
         FileDefectKind.Duplicate or FileDefectKind.OtherVersion => options.Duplicates == LoadPolicy.Allow,
         _ => false,
     };
@@ -62,6 +63,8 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
         FileDefectKind.TruncatedRow => $"{DescribeAsRead()} Deliver the whole file. "
             + "If that line is a trailer, set the load option 'trailer', delete the file with its rows, and deliver it again.",
         FileDefectKind.Subtotals => $"{DescribeAsRead()} Deliver it without them.",
+        FileDefectKind.TotalRow => $"{DescribeAsRead()} Deliver it without that row. "
+            + $"If the row is no total, run {LoadOptions.Statement(dataset, file.ShownName(), "missing_columns", "allow")}.",
         FileDefectKind.Skipped => "COPY INTO has skipped it, and its job says why. Correct or remove it, and load again.",
         FileDefectKind.Changed => "It has changed since. To load the new content, delete its earlier rows and run COPY INTO with "
             + "ON CHANGE APPEND. To keep them, run it with ON CHANGE SKIP.",
@@ -90,6 +93,9 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     /// <summary>Its <see cref="Storage.TextHash"/>; null if that equals <see cref="Hash"/>, or is unknown.</summary>
     public string? TextHash { get; init; }
 
+    /// <summary>Its <see cref="Storage.TextHash"/> in UTF-8 and without blank lines; null if that equals another of its hashes.</summary>
+    public string? LooseHash { get; init; }
+
     /// <summary>The files of a zip; otherwise null.</summary>
     public IReadOnlyList<ZipMember>? Members { get; init; }
 
@@ -108,7 +114,10 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     /// <summary>The size of a file behind a connection, by which COPY INTO picks the files to compare with it; otherwise 0.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>What was guessed about its layout; null if nothing was.</summary>
+    /// <summary>How it was read; null if in the usual way, or before version 1.6.</summary>
+    public IReadOnlyList<ReadChoice>? Layout { get; init; }
+
+    /// <summary>What was skipped or may be unintended; null if nothing was. Before version 1.6, also what was guessed.</summary>
     public string? Notes { get; init; }
 
     /// <summary>The cells that were not stored as written, for the first columns; null if there are none.</summary>
@@ -142,6 +151,8 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
         {
             Hash = findings.Hash,
             TextHash = findings.TextHash,
+            LooseHash = findings.LooseHash,
+            Layout = findings.Layout,
             Members = findings.Members,
             Defects = defects.Count > 0 ? defects : null,
         };
@@ -157,8 +168,10 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     /// <summary>All that was guessed or changed, in words; empty if nothing was.</summary>
     public string DescribeGuesses()
     {
+        var guessed = string.Join(", ", (Layout ?? []).Where(choice => choice.Basis == LayoutBasis.Guess));
         string?[] sentences =
         [
+            guessed.Length > 0 ? $"Guessed {guessed}." : null,
             Notes,
             FirstSentences(ReadReport.Describe(Changes ?? [])),
             FormerNames is [.., var former] ? $"Moved from '{RowOrigins.AsUploaded(former)}'." : null,
@@ -176,7 +189,8 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
         var names = AllNames().Except([file.Name]).ToList();
         if (names.Count > MaxFormerNames) names.RemoveAt(1);
         var moved = this with { Name = file.Name, FormerNames = names, ZippedIn = null };
-        return file.Hash == ChangedHash ? moved : moved with { Hash = file.Hash, TextHash = file.Findings.TextHash };
+        return file.Hash == ChangedHash ? moved
+            : moved with { Hash = file.Hash, TextHash = file.Findings.TextHash, LooseHash = file.Findings.LooseHash };
     }
 
     /// <summary>The number of values that are null although the file should have had them.</summary>
@@ -194,6 +208,7 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
         {
             Hash = Hash is null ? null : ContentHash.Keyed(ring, Hash),
             TextHash = null,
+            LooseHash = null,
             Members = null,
             ChangedHash = null,
             Notes = null,

@@ -71,10 +71,13 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     {
         var earlier = replaced is null || table?.Files.Count == 0 ? null : table;
         var records = new List<FileRecord>();
+        var corrected = (replaced ?? []).Select(FileRecords.Of(earlier).GetValueOrDefault).OfType<FileRecord>()
+            .SelectMany(old => old.AllNames(), (old, name) => (old, name)).ToLookup(one => one.name, one => one.old);
         foreach (var parts in files.GroupBy(file => Delivery.NameOf(file.Object.Path)))
         {
             if (FileRecords.Of(earlier).GetValueOrDefault(parts.Key) is { IsUntracked: true } lost) throw CannotReplace(lost);
             var record = Describe(new FileRecord(parts.Key, parts.Sum(file => file.Footer.Rows), now), parts.First(), files[0]);
+            foreach (var old in corrected[record.Name]) CheckLayout(record, old);
             if (record is not { Hash: null, Defects: null }) records.Add(record);
         }
 
@@ -98,13 +101,29 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     {
         var findings = FindingsOf(record.Name, file).Findings;
         var described = record.With(findings, CheckColumns(record, file, first));
-        var loss = findings.Defects.FirstOrDefault(defect => defect.Kind != ReadDefectKind.Subtotals);
+        var loss = findings.Defects.FirstOrDefault(defect => defect.Kind is not (ReadDefectKind.Subtotals or ReadDefectKind.TotalRow));
         if (loss is null || _options.For(record.ShownName()).MissingColumns != LoadPolicy.Reject) return described;
         var trailer = $" If its last line is a trailer, name that line's first value: {Statement(record, "trailer", "TEXT")}.";
         throw Rejected(record, loss.Kind == ReadDefectKind.TruncatedRow
             ? $"lacks values in its last row, so it may be truncated. Deliver the whole file.{trailer}"
             : $"lacks values. {loss.Describe()} Deliver a corrected file, or run {Statement(record, "missing_columns", "warn")}."
                 + (loss.Kind == ReadDefectKind.ShortRows ? trailer : ""));
+    }
+
+    // A correction may be written like the file that it corrects, or like its sender's newer files.
+    private void CheckLayout(FileRecord correction, FileRecord old)
+    {
+        var layout = correction.Layout ?? [];
+        foreach (var rule in layout.Where(one => one.Basis == LayoutBasis.Rule && !layout.Contains(one with { Basis = LayoutBasis.File })))
+        {
+            // Before version 1.6, a record had no layout, and a folder no options.
+            var values = old is { Layout: null, Version: null or FileRecord.EarlierVersion } ? [_options.Values.GetValueOrDefault(rule.Option)]
+                : (old.Layout ?? []).Where(one => one.Option == rule.Option).Select(one => (string?)one.Value);
+            if (values.FirstOrDefault(value => value is not null && !NameScope.Same(value, rule.Value)) is not { } earlier) continue;
+            throw Rejected(correction, $"corrects a file that was read with {rule with { Value = earlier }}, but the rule is now {rule}, "
+                + "and its values fit both. Upload it with the option that is right for it, or if the rule is, "
+                + "delete the earlier file with its rows and deliver this one again.");
+        }
     }
 
     private string Statement(FileRecord file, string option, string value) =>

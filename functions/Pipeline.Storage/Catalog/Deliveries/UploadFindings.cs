@@ -41,11 +41,11 @@ internal static class UploadFindings
         }
     }
 
-    /// <summary>Adds the findings to the footer of a local Parquet file, without the notes on its layout.</summary>
+    /// <summary>Adds the findings to the footer of a local Parquet file, without its notes.</summary>
     public static Task WriteAsync(FileFindings found, string parquet, CancellationToken ct)
     {
         List<(string, string)> entries = found.Hash is null ? [] : [(HashKey, found.Hash)];
-        if (found.Defects.Count + found.Changes.Count > 0 || found.TextHash is not null || found.Members is not null)
+        if (found.Defects.Count + found.Changes.Count > 0 || found is not { TextHash: null, LooseHash: null, Members: null, Layout: null })
             entries.Add((FindingsKey, JsonSerializer.Serialize(found with { Hash = null, Warnings = [] }, StoredJson.Options)));
         return FooterMetadata.AddAsync(parquet, entries, ct);
     }
@@ -56,6 +56,7 @@ internal static class UploadFindings
         var found = ForeignJson.TryParse<FileFindings>(json, StoredJson.Options);
         var isWhole = found is { Warnings: [], Defects: { } defects, Changes: { } changes } && defects.All(defect => defect is not null)
             && changes.All(cells => cells?.Column is not null)
+            && found.Layout?.All(choice => choice is { Option: not null, Value: not null }) != false
             && found.Members?.All(one => one is { Name: not null, Hash: not null }) != false;
         return isWhole ? found : null;
     }

@@ -16,8 +16,14 @@ internal sealed record FileFindings(string? Hash)
     /// <inheritdoc cref="ReadReport.ChangedCells"/>
     public IReadOnlyList<ChangedCells> Changes { get; init; } = [];
 
+    /// <inheritdoc cref="FileRecord.Layout"/>
+    public IReadOnlyList<ReadChoice>? Layout { get; init; }
+
     /// <inheritdoc cref="FileRecord.TextHash"/>
     public string? TextHash { get; init; }
+
+    /// <inheritdoc cref="FileRecord.LooseHash"/>
+    public string? LooseHash { get; init; }
 
     /// <inheritdoc cref="FileRecord.Members"/>
     public IReadOnlyList<ZipMember>? Members { get; init; }
@@ -28,18 +34,21 @@ internal sealed record FileFindings(string? Hash)
         Warnings = report.Notes,
         Defects = report.Defects,
         Changes = report.ChangedCells,
+        Layout = report.Layout.Count > 0 ? report.Layout : null,
         Members = Members is [_] ? Members : Members?.Zip(report.MemberRows, (member, rows) => member with { Rows = rows }).ToList(),
     };
 
     /// <summary>The findings for a pseudonymised table, which stores no plain hash and no name of a zip's member.</summary>
-    public FileFindings WithKeyedHash(string keyedHash) => this with { Hash = keyedHash, TextHash = null, Members = null };
+    public FileFindings WithKeyedHash(string keyedHash) =>
+        this with { Hash = keyedHash, TextHash = null, LooseHash = null, Members = null };
 }
 
 /// <summary>One of the files of a zip.</summary>
 /// <param name="Name">Its path in the zip.</param>
 /// <param name="Hash">The <see cref="ContentHash"/> of its bytes.</param>
 /// <param name="TextHash">See <see cref="FileRecord.TextHash"/>.</param>
-internal sealed record ZipMember(string Name, string Hash, string? TextHash = null)
+/// <param name="LooseHash">See <see cref="FileRecord.LooseHash"/>.</param>
+internal sealed record ZipMember(string Name, string Hash, string? TextHash = null, string? LooseHash = null)
 {
     /// <summary>The rows that it had; 0 if it was only hashed, or is the zip's only file.</summary>
     public long Rows { get; init; }

@@ -18,6 +18,9 @@ internal enum ReadDefectKind
     /// <summary>Formulas of a workbook have no saved result.</summary>
     UnsavedFormulas,
     Subtotals,
+
+    /// <summary>The last row has no label, date or key, and has the sum of a column.</summary>
+    TotalRow,
 }
 
 /// <summary>A fault that a reader has found.</summary>
@@ -33,6 +36,7 @@ internal sealed record ReadDefect(ReadDefectKind Kind, long LostValues = 0)
         ReadDefectKind.ErrorCells => $"Read {ReadReport.Plural(LostValues, "error")} such as #DIV/0! as null.",
         ReadDefectKind.UnsavedFormulas => $"Read {ReadReport.Plural(LostValues, "formula")} without a saved result as null. "
             + "To compute the results, open the workbook in Excel and save it.",
+        ReadDefectKind.TotalRow => "Its last row has no date or key, and seems to be the total of the others, which then count twice.",
         _ => "It has subtotal rows, whose amounts are counted twice.",
     };
 }

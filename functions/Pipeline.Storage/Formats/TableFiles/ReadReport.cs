@@ -23,7 +23,8 @@ internal sealed class ReadReport
 {
     private const int MaxNamedColumns = 50;
 
-    private readonly List<(string Text, string WithValues)> _notes = [];
+    private readonly List<(string Text, string WithValues, bool IsOfLayout)> _notes = [];
+    private readonly List<ReadChoice> _layout = [];
     private readonly SortedDictionary<CellChange, OrderedDictionary<string, long>> _changes = [];
     private readonly SortedDictionary<ReadDefectKind, long> _defects = [];
 
@@ -37,15 +38,18 @@ internal sealed class ReadReport
     /// <summary>The rows of each file of an archive that has several, in its order.</summary>
     public List<long> MemberRows { get; } = [];
 
-    /// <summary>What was guessed about the file's layout, without any value.</summary>
-    public IReadOnlyList<string> Notes => [.. _notes.Select(note => note.Text)];
+    /// <summary>How the file was read.</summary>
+    public IReadOnlyList<ReadChoice> Layout => _layout;
+
+    /// <summary>What was skipped or may be unintended, without any value, and without what the <see cref="Layout"/> has.</summary>
+    public IReadOnlyList<string> Notes => [.. _notes.Where(note => !note.IsOfLayout).Select(note => note.Text)];
 
     /// <summary>The report for whoever has the file; it may quote values. Null if there is nothing to report.</summary>
     public string? Hint => _notes.Count + _changes.Count + _defects.Count == 0 ? null
         : string.Join(' ', _notes.Select(note => note.WithValues).Concat(Findings()));
 
     /// <summary>The report without any value, so that it can be stored with a job.</summary>
-    public IReadOnlyList<string> Warnings => [.. Notes, .. Findings()];
+    public IReadOnlyList<string> Warnings => [.. _notes.Select(note => note.Text), .. Findings()];
 
     /// <summary>A number with its noun, such as "1 row" or "1,200 rows".</summary>
     public static string Plural(long count, string noun) =>
@@ -61,9 +65,15 @@ internal sealed class ReadReport
     /// <summary>Adds a note, unless the report has it.</summary>
     /// <param name="text">The note. It must not quote a value.</param>
     /// <param name="withValues">The note with an example; null if there is none.</param>
-    public void Add(string text, string? withValues = null)
+    public void Add(string text, string? withValues = null) => AddNote(text, withValues ?? text, isOfLayout: false);
+
+    /// <summary>Adds a choice, unless the report has it, also as a guess.</summary>
+    /// <param name="choice">The choice.</param>
+    /// <param name="note">For a guess, its reason and its remedy.</param>
+    public void Add(ReadChoice choice, string? note = null)
     {
-        if (!_notes.Exists(note => note.Text == text)) _notes.Add((text, withValues ?? text));
+        if (!_layout.Contains(choice) && !_layout.Contains(choice with { Basis = LayoutBasis.Guess })) _layout.Add(choice);
+        if (note is not null) AddNote(note, note, isOfLayout: true);
     }
 
     /// <summary>Adds a defect, in place of an earlier one of its kind: a reader may pass over a file twice.</summary>
@@ -74,12 +84,13 @@ internal sealed class ReadReport
     /// <param name="member">Its name if the archive has several files; otherwise null.</param>
     public void Add(ReadReport other, string? member = null)
     {
-        foreach (var (text, withValues) in other._notes)
+        foreach (var (text, withValues, isOfLayout) in other._notes)
         {
-            if (member is null) Add(text, withValues);
-            else Add($"{member}: {text}");
+            if (member is null) AddNote(text, withValues, isOfLayout);
+            else AddNote($"{member}: {text}", $"{member}: {text}", isOfLayout);
         }
 
+        foreach (var choice in other._layout) Add(choice);
         foreach (var (kind, lost) in other._defects) _defects[kind] = _defects.GetValueOrDefault(kind) + lost;
         foreach (var (change, column, count) in other.ChangedCells) Count(change, column, count);
         if (member is not null && other._defects.Count > 0) Add($"{member} is incomplete or has subtotals.");
@@ -98,6 +109,11 @@ internal sealed class ReadReport
         var columns = same.Select(cells => cells.Column).ToList();
         return Describe(same.Key, $"{Plural(same.Sum(cells => cells.Count), "value")} in {Names(columns)}", columns[0]);
     });
+
+    private void AddNote(string text, string withValues, bool isOfLayout)
+    {
+        if (!_notes.Exists(note => note.Text == text)) _notes.Add((text, withValues, isOfLayout));
+    }
 
     private IEnumerable<string> Findings() => Defects.Select(defect => defect.Describe()).Concat(Describe(ChangedCells));
 

@@ -36,6 +36,40 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
             (await folder.QueryAsync("from losses")).Warnings!, text => text.Contains("'east/cut.csv'", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("day,shop,amount\n2026-11-03,a,1.50\n2026-11-04,b,2.00\n,,3.50\n", "TotalRow")]
+    [InlineData("shop;day;amount\na;2026-11-03;1,50\na;2026-11-04;2,00\na;;3,50\n\n", "TotalRow")]
+    [InlineData("day,amount\n2026-11-03,100\n,100\n", "TotalRow")]
+    [InlineData("day,amount\n2026-11-03,1\n2026-11-04,2\n,4\n", "")]
+    [InlineData("day,amount\n,1\n2026-11-04,2\n,3\n", "")]
+    [InlineData("id,day\n1,2026-11-03\n2,2026-11-04\n3,\n", "")]
+    [InlineData("day,amount\n2026-11-03,1\n2026-11-04,", "TruncatedRow")]
+    [InlineData("day,amount\n2026-11-03,1\n2026-11-04,\n", "")]
+    [InlineData("day,note\n2026-11-03,\n2026-11-04,", "")]
+    [InlineData("day,amount,\n2026-11-03,1,\n2026-11-04,2,", "")]
+    public async Task LastRow_ThatIsATotalOrCutAtASeparator_IsADefect(string text, string expected) =>
+        Assert.Equal(expected, await DefectsOfAsync(text));
+
+    // Only the start and the end of such a file are profiled before DuckDB reads it.
+    [Theory]
+    [InlineData(",200000\n", "TotalRow")]
+    [InlineData(",5\n", "")]
+    [InlineData("2026-11-03,", "TruncatedRow")]
+    public async Task LastRow_OfALargePlainFile_IsCheckedToo(string last, string expected) =>
+        Assert.Equal(expected, await DefectsOfAsync($"day,amount\n{string.Concat(Enumerable.Repeat("2026-11-03,2\n", 100_000))}{last}"));
+
+    [Fact]
+    public async Task File_WithAnUnlabelledTotal_IsFlagged_UntilItsFolderAllowsThat()
+    {
+        var folder = new DeliveryFolder(shared.Cluster, "summed");
+        await folder.DeliverAsync("north/a.csv", "day,amount\n2026-11-03,1\n2026-11-04,2\n,3\n");
+        Assert.Contains("total of the others", Assert.Single((await folder.QueryAsync("from summed")).Warnings!), StringComparison.Ordinal);
+
+        await _session.RunAsync("alter table summed set ('north/missing_columns' = 'allow')");
+
+        Assert.Equal("north/a.csv:loaded", await folder.StatesAsync());
+    }
+
     [Fact]
     public async Task UploadAndCopyInto_WithARowCutInTheMiddle_AreFlagged()
     {
@@ -69,6 +103,15 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
         await folder.LoadAsync();
         Assert.Equal("north/a.csv:loaded", await folder.StatesAsync());
         Assert.Null((await folder.DescribeAsync()).Health);
+    }
+
+    private static async Task<string> DefectsOfAsync(string text)
+    {
+        using var folder = TaskFolder.Create();
+        var (file, report) = (folder.File("a.csv"), new ReadReport());
+        await File.WriteAllTextAsync(file, text);
+        await TableFile.ConvertAsync(file, "a.csv", TextOptions.None, folder, default, report: report);
+        return string.Join(' ', report.Defects.Select(defect => defect.Kind));
     }
 
     // The cells of all sheets of a table's workbook.

@@ -188,7 +188,8 @@ internal static class PlainText
             if (report.Defects.Count > 0) return null;
             var last = Encoding.UTF8.GetString(rest.Span[(rest.Span.IndexOf((byte)'\n') + 1)..]);
             var withoutHeader = dialect with { FirstLine = 1 };
-            if (length == head.Length) TextTable.Profile(new StringReader(last), withoutHeader, seen, new ReadReport(), ct);
+            if (length == head.Length) TextTable.Profile(new StringReader(last), withoutHeader, seen, report, ct, isTail: true);
+            if (report.Defects.Any(defect => defect.Kind is ReadDefectKind.TotalRow or ReadDefectKind.TruncatedRow)) return null;
             // A total might be the sum of all that is between.
             if (IsTotal(last, dialect)) return null;
             var layout = TextTable.Choose(dialect, seen, () => new StringReader(first), context);

@@ -29,6 +29,10 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     /// <summary>The number of lines that the current row spans.</summary>
     public int Lines { get; private set; }
 
+    /// <summary>Whether the text ends directly after the separator before the current row's last value.</summary>
+    public bool EndsAtSeparator =>
+        !_reader.HasLineBreak && !dialect.QuotesStrings && Count > 1 && Count == _namedColumns && _reader[Count - 1].IsEmpty;
+
     /// <summary>The first value of the current row; empty if the row has none.</summary>
     public ReadOnlySpan<char> FirstValue
     {

@@ -71,7 +71,7 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
         var best = candidates.MaxBy(candidate => candidate.Regularity)!;
         if (best.Rows.Count == 0) throw new FormatException("It has no rows.");
         if (given is null && HasOneColumn(sample, best, context)) best = Split(sample, NoSeparator, quoting ?? true, firstLine, trailer);
-        if (!best.HasQuotes && quoting is null) context.Report.Add(UnquotedFiles.Note);
+        if (!best.HasQuotes && quoting is null) UnquotedFiles.Report(context.Report);
         return TextHeader.Find(best, firstLine, context) with
         {
             KeepsEmptyRows = context.Options.Keep.HasFlag(KeepOptions.EmptyRows),
@@ -88,8 +88,8 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
         if (best.Width == 1 || quoted.Rows.TrueForAll(row => row.Cells.Length == 1)) return true;
         if (context.Options.Header is not (null or 1) || !TextHeader.IsNameAboveValues(best)) return false;
         var separator = best.Separator == '\t' ? "tab" : $"'{best.Separator}'";
-        context.Report.Add($"The file is read as one column, as its first line has no {separator}. "
-            + $"If that line is a title, use --separator {separator}.");
+        context.Report.Add(ReadChoice.OfSeparator(NoSeparator, LayoutBasis.Guess),
+            $"The file is read as one column, as its first line has no {separator}. If that line is a title, use --separator {separator}.");
         return true;
     }
 

@@ -14,10 +14,16 @@ internal static class TextEncodings
     /// <exception cref="FormatException">The options name none, or the file is not text.</exception>
     public static async Task<Encoding> ChooseAsync(string file, ReadContext context, CancellationToken ct)
     {
-        if (context.Options.Encoding is { } name) return Named(name);
-        var encoding = await FindAsync(file, ct);
-        if (!encoding.WebName.StartsWith("utf", StringComparison.Ordinal))
-            context.Report.Add($"The file is not valid UTF-8 and was read as {encoding.WebName}. If that is wrong, use --encoding.");
+        var given = context.Options.Encoding;
+        var encoding = given is null ? await FindAsync(file, ct) : Named(given);
+        var choice = new ReadChoice("encoding", encoding.WebName, given is null ? LayoutBasis.File : LayoutBasis.Option);
+        if (given is null && !choice.Value.StartsWith("utf", StringComparison.Ordinal))
+        {
+            context.Report.Add(choice with { Basis = LayoutBasis.Guess },
+                $"The file is not valid UTF-8 and was read as {choice.Value}. If that is wrong, use --encoding.");
+        }
+
+        if (choice.Value != Encoding.UTF8.WebName) context.Report.Add(choice);
         return encoding;
     }
 

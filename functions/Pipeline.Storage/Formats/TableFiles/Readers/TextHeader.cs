@@ -22,23 +22,26 @@ internal static class TextHeader
         var top = FindTop(sample);
         var first = sample.Rows[top];
         var below = sample.Rows[(top + 1)..];
+        var names = first.Cells.Select(ColumnAliases.Parse(context.Options.Aliases).NameOf);
+        var isEvident = !first.Cells.Any(IsValue) || names.All(context.Known.Contains);
+        var isHeader = isEvident || HasNamesThatLookLikeValues(first, below);
+        var guess = ReadChoice.OfHeader(isHeader ? first.Line : 0, LayoutBasis.Guess);
         if (first.Line > firstLine)
         {
-            context.Report.Add($"Skipped {ReadReport.Plural(first.Line - firstLine, "line")} above the table, such as a title. "
-                + "To start elsewhere, use --header LINE; --header 0 reads every line as a row.");
+            var skipped = $"Skipped {ReadReport.Plural(first.Line - firstLine, "line")} above the table, such as a title. "
+                + "To start elsewhere, use --header LINE; --header 0 reads every line as a row.";
+            if (isHeader) context.Report.Add(guess, skipped);
+            else context.Report.Add(skipped);
         }
 
-        var names = first.Cells.Select(ColumnAliases.Parse(context.Options.Aliases).NameOf);
-        if (!first.Cells.Any(IsValue) || names.All(context.Known.Contains)) return WithHeader(sample, first);
-        if (HasNamesThatLookLikeValues(first, below))
+        if (!isEvident)
         {
-            context.Report.Add($"Line {first.Line} is read as the header, though it has numbers or dates. If it is a row, use --header 0.");
-            return WithHeader(sample, first);
+            context.Report.Add(guess, isHeader
+                ? $"Line {first.Line} is read as the header, though it has numbers or dates. If it is a row, use --header 0."
+                : $"Line {first.Line} is read as a row, as it has numbers or dates. If it is the header, use --header {first.Line}.");
         }
 
-        context.Report.Add(
-            $"Line {first.Line} is read as a row, as it has numbers or dates. If it is the header, use --header {first.Line}.");
-        return WithoutHeader(sample, first.Line);
+        return isHeader ? WithHeader(sample, first) : WithoutHeader(sample, first.Line);
     }
 
     /// <summary>Whether a first line without the separator is rather the name of the only column than a title.</summary>

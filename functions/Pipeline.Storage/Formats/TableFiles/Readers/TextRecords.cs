@@ -38,6 +38,9 @@ internal sealed class TextRecords(TextReader text, char separator, bool hasQuote
     /// <summary>The current record, without its line break.</summary>
     public ReadOnlySpan<char> Record => _buffer.AsSpan(_start, _fieldEnds[^1]);
 
+    /// <summary>Whether a line break follows the current record.</summary>
+    public bool HasLineBreak => _nextStart > _start + _fieldEnds[^1];
+
     /// <summary>The first error in the quotes of the current record.</summary>
     public QuoteError Error { get; private set; }
 

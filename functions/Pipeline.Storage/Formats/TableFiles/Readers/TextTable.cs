@@ -48,15 +48,18 @@ internal static class TextTable
     /// <param name="columns">What the cells of each column can be.</param>
     /// <param name="report">Takes the rows that are skipped.</param>
     /// <param name="ct">Stops the work.</param>
+    /// <param name="isTail">Whether the lines are the file's last ones, and the columns lack some rows above them.</param>
     /// <returns>The number of rows.</returns>
     /// <exception cref="FormatException">A row is corrupt, or the total of the others.</exception>
-    public static long Profile(TextReader text, TextDialect dialect, List<TextColumn> columns, ReadReport report, CancellationToken ct)
+    public static long Profile(
+        TextReader text, TextDialect dialect, List<TextColumn> columns, ReadReport report, CancellationToken ct, bool isTail = false)
     {
         using var reader = new TextCells(text, dialect);
         // A row that starts with "Total" counts only once it is clear that it is not the sum of those above.
         var total = new List<(CellKind Kind, string Text)>();
         var totalLine = 0L;
         var rows = 0L;
+        ReadDefect? ofLastRow = null;
         for (; reader.Read(); rows++)
         {
             ct.ThrowIfCancellationRequested();
@@ -64,6 +67,7 @@ internal static class TextTable
             CheckWidth(reader, columns.Count, dialect);
             var isTotal = TextValues.IsTotal(reader.FirstValue);
             if (isTotal) totalLine = reader.Line;
+            ofLastRow = isTotal ? null : LastRow.FindDefect(reader, columns, knowsSums: !isTail);
             for (var i = 0; i < columns.Count; i++)
             {
                 var cell = reader[i];
@@ -81,6 +85,7 @@ internal static class TextTable
 
         AddTotal();
         reader.Report(report);
+        if (ofLastRow is not null) report.Add(ofLastRow);
         return rows;
 
         List<string> TotalNumbers() => [.. columns.Zip(total, (column, cell) => column.Style.Strip(cell.Text.Trim()).ToString())];
@@ -110,6 +115,7 @@ internal static class TextTable
     {
         var chooser = new TypeChooser(context, seen, prefersPoint: dialect.Separator == ',');
         var columns = chooser.Choose([.. dialect.Names.Select(name => name is null ? null : CleanName(name, dialect, context))]);
+        ReportDialect(dialect, context);
         using var reader = new TextCells(open(), dialect);
         TextHints.Report(reader, columns, seen, hasHeader: dialect.HeaderLine > 0, context.Report);
         if (columns is [{ HasQuotedEmpty: true, Form.Type: TextType.Text } only])
@@ -132,7 +138,7 @@ internal static class TextTable
         catch (QuotingException) when (dialect is { QuotesStrings: false, Escape: not QuoteEscape.Backslash })
         {
             if (context.Options.HasQuotes == true || !UnquotedFiles.Matches(Open(), dialect, ct)) throw;
-            context.Report.Add(UnquotedFiles.Note);
+            UnquotedFiles.Report(context.Report);
             dialect = dialect with { HasQuotes = false };
             seen = ProfileColumns();
         }
@@ -151,6 +157,15 @@ internal static class TextTable
             Profile(Open(), dialect, columns, context.Report, ct);
             return columns;
         }
+    }
+
+    private static void ReportDialect(TextDialect dialect, ReadContext context)
+    {
+        if (dialect.Separator is not (',' or TextDialect.NoSeparator) && !context.IsWorkbook)
+            context.Report.Add(ReadChoice.OfSeparator(dialect.Separator, BasisOf(context.Options.Separator)));
+        if (dialect.HeaderLine != 1) context.Report.Add(ReadChoice.OfHeader(dialect.HeaderLine, BasisOf(context.Options.Header)));
+
+        static LayoutBasis BasisOf(object? option) => option is null ? LayoutBasis.File : LayoutBasis.Option;
     }
 
     private static void CheckWidth(TextCells row, int width, TextDialect dialect)

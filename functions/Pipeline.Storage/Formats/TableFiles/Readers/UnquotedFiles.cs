@@ -6,8 +6,9 @@ internal sealed class QuotingException(string message) : FormatException(message
 /// <summary>Recognises files whose writer never quotes, although some values begin with a quote, as in most tab-separated dumps.</summary>
 internal static class UnquotedFiles
 {
-    /// <summary>The note for such a file.</summary>
-    public const string Note = "Quotes are read as a part of the values, also at the start of a value, as the file does not use quoting.";
+    /// <summary>Reports that a file is read as one of these.</summary>
+    public static void Report(ReadReport report) => report.Add(new ReadChoice("quoting", "off", LayoutBasis.Guess),
+        "Quotes are read as a part of the values, also at the start of a value, as the file does not use quoting.");
 
     /// <summary>Whether each line has the table's number of values without quoting, and nothing shows a writer that quotes.</summary>
     /// <param name="text">The whole file.</param>

@@ -45,9 +45,13 @@ internal sealed class DateProfile(DateOrder? given)
     /// <summary>The first date with a two-digit year; null if there is none.</summary>
     public string? ShortYear { get; private set; }
 
-    private bool HasAmbiguousDots { get; set; }
+    /// <summary>Whether a cell is like 13.02.2026.</summary>
+    public bool HasDayFirstDots { get; private set; }
 
-    private bool HasDayFirstDots { get; set; }
+    /// <summary>Whether a cell does not begin with its year.</summary>
+    public bool HasYearsLast { get; private set; }
+
+    private bool HasAmbiguousDots { get; set; }
 
     /// <summary>Adds a cell.</summary>
     public void Add(ReadOnlySpan<char> value)
@@ -62,6 +66,7 @@ internal sealed class DateProfile(DateOrder? given)
             var differs = isDayFirst && isMonthFirst && dayFirst != monthFirst;
             if (given is not null && isDayFirst != isMonthFirst && isDayFirst != (given == DateOrder.Dmy))
                 Contradiction ??= value.ToString();
+            HasYearsLast |= (isDayFirst || isMonthFirst) && value[..Math.Min(4, value.Length)].ContainsAnyExceptInRange('0', '9');
             hasTime |= otherHasTime;
             offset ??= otherOffset;
             if (given != DateOrder.Mdy && TextValues.IsDottedDate(value))

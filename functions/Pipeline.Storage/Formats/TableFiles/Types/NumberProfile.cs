@@ -60,7 +60,8 @@ internal sealed class NumberProfile(DecimalMark mark)
     public bool KeepsStrings => _hasPlainStrings && (_hasSameDecimals || !(_hasTrailingZeros || (_hasPointZero && _hasIntegerStrings)));
 
     /// <summary>Whether a value is the sum of the cells.</summary>
-    public bool IsSum(ReadOnlySpan<char> value) => Fits && _count > 1 && TextValues.TryNumber(value, mark, out var number)
+    public bool IsSum(ReadOnlySpan<char> value, int minCells = 2) =>
+        Fits && _count >= minCells && TextValues.TryNumber(value, mark, out var number)
         && number != 0 && Math.Abs(number - _sum) <= Math.Abs(number) * 1e-9;
 
     /// <summary>Whether a value is the sum of the cells since the last <see cref="EndSection"/>.</summary>

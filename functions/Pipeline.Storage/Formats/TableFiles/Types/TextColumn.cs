@@ -40,6 +40,9 @@ internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
     /// <summary>Whether a cell is not empty.</summary>
     public bool HasValues { get; private set; }
 
+    /// <summary>Whether a cell is empty.</summary>
+    public bool HasGaps { get; private set; }
+
     /// <summary>Whether a cell is neither empty nor a null marker, and not nested.</summary>
     public bool HasScalars { get; private set; }
 
@@ -84,8 +87,9 @@ internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
     /// <summary>Adds a cell.</summary>
     public void Add(Cell cell)
     {
-        if (cell.Kind == CellKind.Null) return;
         var value = cell.Text.Trim();
+        HasGaps |= value.IsEmpty;
+        if (cell.Kind == CellKind.Null) return;
         HasValues |= !value.IsEmpty;
         HasQuotedEmpty |= cell is { Kind: CellKind.Quoted, Text.IsEmpty: true };
         HasStrings |= cell.Kind == CellKind.String;

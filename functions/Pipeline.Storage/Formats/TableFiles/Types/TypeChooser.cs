@@ -180,15 +180,22 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
             if (only == DecimalMark.Comma && _options.Decimal == DecimalMark.Point) return DecimalMark.Point;
             if (only != expected)
             {
-                _report.Add($"Column '{name}' is read as numbers with a decimal {(only == DecimalMark.Comma ? "comma" : "point")}. "
+                var guess = ReadChoice.Of(only, LayoutBasis.Guess);
+                _report.Add(guess, $"Column '{name}' is read as numbers with a decimal {guess.Value}. "
                     + $"If it holds something else, use --types {name}=VARCHAR.");
             }
 
+            _report.Add(ReadChoice.Of(only, LayoutBasis.File));
             return only;
         }
 
-        if (_options.Decimal is { } given) return given;
-        if (cells.AmbiguousNumber is not { } number) return DecimalMark.Point;
+        if (cells.AmbiguousNumber is not { } number) return _options.Decimal ?? DecimalMark.Point;
+        if (_options.Decimal is { } given)
+        {
+            _report.Add(ReadChoice.Of(given, _options.Rules?.ChangeDecimal is null ? LayoutBasis.Option : LayoutBasis.Rule));
+            return given;
+        }
+
         // Another column never chooses the mark, but it can make the default doubtful.
         if (!prefersPoint || (_hasDecimalCommas && (context.IsWorkbook || !cells.HasStrings)))
         {
@@ -199,7 +206,12 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
         }
 
         if (number.Contains(',', StringComparison.Ordinal))
-            _report.Add($"Commas in '{name}' are read as thousands separators. If they are decimal marks, use --decimal comma.");
+        {
+            _report.Add(ReadChoice.Of(DecimalMark.Point, LayoutBasis.Guess),
+                $"Commas in '{name}' are read as thousands separators. If they are decimal marks, use --decimal comma.");
+        }
+
+        _report.Add(ReadChoice.Of(DecimalMark.Point, LayoutBasis.File));
         return DecimalMark.Point;
     }
 
@@ -207,9 +219,10 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
     {
         var order = dates.Order ?? Order ?? DateOrder.Dmy;
         var first = order == DateOrder.Dmy ? "day" : "month";
+        var guess = ReadChoice.Of(order, LayoutBasis.Guess);
         if (_options.DateOrder is { } given)
         {
-            if (order != given) _report.Add($"Column '{name}' is read with the {first} first, as it has no valid dates otherwise.");
+            if (order != given) _report.Add(guess, $"Column '{name}' is read with the {first} first, as it has no valid dates otherwise.");
         }
         else if (dates is { Fits: true, Order: null, Ambiguous: { } date })
         {
@@ -219,16 +232,26 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
                     + "Choose one with --date-order dmy or --date-order mdy (over HTTP: dateOrder=dmy or mdy).");
             }
 
-            _report.Add($"Column '{name}' is read with the {first} first, like other dates. "
+            _report.Add(guess, $"Column '{name}' is read with the {first} first, like other dates. "
                 + $"If that is wrong, use --date-order {(order == DateOrder.Dmy ? "mdy" : "dmy")}.");
         }
         else if (dates.AssumesDayFirst)
         {
-            _report.Add($"Column '{name}' is read with the day first. If that is wrong, use --date-order mdy.");
+            _report.Add(guess with { Value = "dmy" }, $"Column '{name}' is read with the day first. If that is wrong, use --date-order mdy.");
         }
 
+        if (dates is { Fits: true, HasYearsLast: true } && BasisOf(dates, order) is { } basis) _report.Add(ReadChoice.Of(order, basis));
         if (dates is { Fits: true, ShortYear: { } value }) _shortYears.Add((name, value, order));
         return order;
+    }
+
+    // Null if neither the cells nor an option show an order.
+    private LayoutBasis? BasisOf(DateProfile dates, DateOrder order)
+    {
+        if (dates.Order is not null || (dates.HasDayFirstDots && order == DateOrder.Dmy)) return LayoutBasis.File;
+        if (_options.DateOrder is null) return null;
+        var isAmbiguous = dates.Ambiguous is not null || dates.AssumesDayFirst;
+        return isAmbiguous && _options.Rules?.ChangeDateOrder is not null ? LayoutBasis.Rule : LayoutBasis.Option;
     }
 
     private void ReportShortYears()
