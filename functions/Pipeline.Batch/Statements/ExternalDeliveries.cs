@@ -35,6 +35,9 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     /// <summary>Whether a file has changed, and the user has yet to decide on it.</summary>
     public bool IsUndecided(ObjectInfo file) => RecordOf(file)?.Find(FileDefectKind.Changed) is not null;
 
+    /// <summary>Whether the ledger has a loaded version of a file, whatever its position says.</summary>
+    public bool WasLoaded(ObjectInfo file) => RecordOf(file)?.IsSkipped() == false;
+
     /// <summary>Whether only its content can tell if a new version of a file has changed.</summary>
     public bool MayBeUnchanged(ObjectInfo file) => RecordOf(file)?.Hash is not null && ContentHash.IsExact(file);
 

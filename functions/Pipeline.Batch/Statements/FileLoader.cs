@@ -48,7 +48,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var deliveries = mayStoreNames && log is not null ? new ExternalDeliveries(datasets, log, listing, schema) : null;
         var readsFirst = deliveries is { ReadsFirst: true };
         var isPending = listing.Files
-            .Select(file => new SourceFile(file, FilePositions.Of(file, log), deliveries?.IsUndecided(file) == true))
+            .Select(file => new SourceFile(file, FilePositions.Of(file, log), deliveries?.WasLoaded(file) == true))
             .ToLookup(file => file.Position.From != file.Position.To);
         var pending = isPending[true].ToList();
 
@@ -163,8 +163,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         };
     }
 
-    private sealed record SourceFile(ObjectInfo Object, ReadPosition Position, bool IsUndecided)
+    private sealed record SourceFile(ObjectInfo Object, ReadPosition Position, bool HasRecord)
     {
-        public bool IsNew => Position.From == ReadPosition.None && !IsUndecided;
+        public bool IsNew => Position.From == ReadPosition.None && !HasRecord;
     }
 }

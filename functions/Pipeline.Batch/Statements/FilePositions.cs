@@ -4,7 +4,11 @@ using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>The positions of the files that COPY INTO has loaded. They have only hashes, as a path may name a person.</summary>
+/// <summary>The receipts of COPY INTO: the ETag of each file that it has handled. They are hashes, as a path may name a person.</summary>
+/// <remarks>
+/// While a file has a record with an exact hash, its position is a cache that spares reading the file. Only for other files does the
+/// position decide: those of releases before 1.5 and of pseudonymised tables, and those beyond the limit of <see cref="FileRecords"/>.
+/// </remarks>
 internal static class FilePositions
 {
     private const string MovedSuffix = ".moved";

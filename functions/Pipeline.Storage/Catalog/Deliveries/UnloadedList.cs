@@ -4,8 +4,9 @@ using System.Text.Json;
 
 namespace Pipeline.Storage;
 
-/// <summary>The list of the files in a dataset's folder that wait or cannot be loaded. It exists only while there are some.</summary>
-/// <remarks>Its first line is a summary, so that a query's warning costs the same for any number of files. Each further line is an entry.
+/// <summary>A cache of the files in a dataset's folder that wait or cannot be loaded. It exists only while there are some.</summary>
+/// <remarks>The sweep makes it again from the folder, the receipts and the log, except for a <see cref="UnloadedEntry.IsDeleted"/> file.
+/// Its first line is a summary, so that a query's warning costs the same for any number of files. Each further line is an entry.
 /// It lies in the dataset's folder, and so follows the dataset's policy.</remarks>
 /// <param name="Dataset">The dataset.</param>
 /// <param name="ETag">The version that was read; null if there was none.</param>

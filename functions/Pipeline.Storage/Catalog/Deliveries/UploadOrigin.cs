@@ -13,6 +13,7 @@ internal sealed record UploadPart(string? Name, long Rows, long Bytes, long Modi
 /// Tracks which uploaded file each row came from, so that uploading or deleting a file replaces its rows after a compaction or an erasure
 /// too. A data file that holds exactly one upload has its name. Any other lists its parts as a <see cref="FileOrigin"/>.
 /// </summary>
+/// <remarks>It is an index of rows, and has no state of a file. It stands in for the ledger only where a file has no record.</remarks>
 internal static class UploadOrigin
 {
     // No stream can have this name.
