@@ -60,18 +60,25 @@ internal sealed class UploadSubjects(
         return [.. rest.Distinct()];
     }
 
-    // The error of a rejected file may quote its values.
+    // The error of a rejected file may quote its values. The dates of a file that the erasure has deleted may be the person's.
     private async Task EraseErrorsAsync(string dataset, DataSubject subject, CancellationToken ct)
     {
-        foreach (var entry in (await UnloadedList.ReadAsync(store, dataset, ct)).Entries.Values.Where(Quotes))
+        var erased = new HashSet<string>();
+        foreach (var entry in (await UnloadedList.ReadAsync(store, dataset, ct)).Entries.Values)
         {
+            if (!Quotes(entry) && (entry.Statistics is null || await store.FindAsync(DatasetFolders.Container, entry.Path, ct) is not null))
+                continue;
+            erased.Add(entry.Path);
             if (receipts.CanNote(entry.Path) && await receipts.FindOutcomeAsync(entry.Path, ct) is { Error: not null } outcome)
-                await receipts.CloseAsync(entry.Path, outcome with { Error = entry.Explain().Reason }, ct);
+                await receipts.CloseAsync(entry.Path, outcome with { Error = entry.Explain().Reason, Statistics = null }, ct);
         }
 
-        await UnloadedList.UpdateAsync(store, dataset, all => all.Select(entry => Quotes(entry) ? entry with { Error = null } : entry), ct);
+        await UnloadedList.UpdateAsync(store, dataset, all => all.Select(WithoutValues), ct);
 
         bool Quotes(UnloadedEntry entry) => entry.Error is { } error && SubjectText.Names(error, subject);
+
+        UnloadedEntry WithoutValues(UnloadedEntry entry) =>
+            Quotes(entry) || erased.Contains(entry.Path) ? entry with { Error = null, Statistics = null } : entry;
     }
 
     private async Task<SubjectRest?> EraseAsync(string dataset, ObjectInfo file, Kind kind, DataSubject subject, CancellationToken cancellationToken)

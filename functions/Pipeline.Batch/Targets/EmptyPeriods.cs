@@ -6,7 +6,7 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>Finds the runs without rows whose periods a later run has read again, and whose records that run therefore replaces.</summary>
-/// <remarks>Two filters can name one month in other words, so both are tried on each day of the years around those that they name.</remarks>
+/// <remarks>Two filters can name one month in other words, so both are tried on each day around the years that they name.</remarks>
 internal static partial class EmptyPeriods
 {
     private const int MaxYears = 20;

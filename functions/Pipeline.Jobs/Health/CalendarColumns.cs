@@ -22,7 +22,7 @@ internal static class CalendarColumns
         return await session.RunAsync(query, read, ct);
     }
 
-    /// <summary>The number of rows, and the minimum, the maximum and the nulls of each column, which the query names c0, c1 and so on.</summary>
+    /// <summary>The number of rows, and the minimum, the maximum and the nulls of each of the columns c0, c1 and so on.</summary>
     public static string Aggregates(List<ColumnSchema> columns) => string.Join(", ", columns
         .Select((_, i) => $"CAST(min(c{i}) AS VARCHAR), CAST(max(c{i}) AS VARCHAR), count(*) - count(c{i})").Prepend("count(*)"));
 

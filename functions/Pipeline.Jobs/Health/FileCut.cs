@@ -12,7 +12,7 @@ internal sealed record FileCut(DeltaAdd Source, DeltaAdd Rest)
 {
     private const int MaxDays = 10_000;
 
-    /// <summary>The cuts of a commit, given the files that it has removed. An UPDATE or a MERGE may change any row that it rewrites.</summary>
+    /// <summary>The cuts of a commit, given its removed files. An UPDATE or a MERGE has none, as it may change any row.</summary>
     public static List<FileCut> In(TableCommit commit, IReadOnlyList<DeltaAdd> removed)
     {
         if (commit.Kind != CommitKind.Replaced && !DeltaOperations.IsDelete(commit.Operation)) return [];

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Jobs;
 
 /// <summary>How far a table's rows can be trusted, from best to worst.</summary>
@@ -41,6 +43,10 @@ internal sealed record HealthIssue(string Table, HealthCause Cause, string Detai
 {
     /// <summary>What each warning starts with.</summary>
     public const string WarningStart = "Rows may be ";
+
+    /// <summary>Whether it sums up the files in its table's folder that cannot be loaded, whose periods may be known.</summary>
+    [JsonIgnore]
+    public bool IsOfRejectedFiles { get; init; }
 
     /// <summary>The state of a table with some issues of its own and of its sources. The failure of a source only makes it stale.</summary>
     public static HealthState StateOf(string table, IEnumerable<HealthIssue> issues) => issues

@@ -142,18 +142,24 @@ internal sealed class TableHealth(DatasetCatalog catalog, bool usesCache = true)
         if (!await UnloadedList.ExistsAsync(_datasets.Store, _datasets.Relations, name, ct)) return [];
         return await OrUnreadableAsync(name, async () =>
             await UnloadedList.SummarizeAsync(_ofApp.Store, name, ct) is var (text, isWaiting)
-                ? [new(name, isWaiting ? HealthCause.WaitingFiles : HealthCause.UnloadedFiles, text)] : []);
+                ? [new(name, isWaiting ? HealthCause.WaitingFiles : HealthCause.UnloadedFiles, text) { IsOfRejectedFiles = !isWaiting }]
+                : []);
     }
 
     // A lineage lists the sources of its sources too.
     private async Task<List<HealthIssue>> FromSourcesAsync(DeltaSnapshot table, CancellationToken ct)
     {
         var sources = await ClosedSources.ExcludeAsync(_ofApp.Relations, table, [.. SourcesOf(table)], ct);
-        var inherited = await Concurrent.SelectAsync(sources, OfSourceOnceAsync, ct);
+        var inherited = await Concurrent.SelectAsync(sources, InheritAsync, ct);
         return [.. await OrUnreadableAsync(table.Dataset, () => FindLagAsync(table, ct)), .. inherited.SelectMany(issues => issues)];
 
-        Task<List<HealthIssue>> OfSourceOnceAsync(string name) =>
-            _ofApp.Relations.OnceAsync(name, nameof(TableHealth), () => OrUnreadableAsync(name, () => OfSourceAsync(name, ct)));
+        Task<List<HealthIssue>> InheritAsync(string name) => OrUnreadableAsync(name, async () =>
+        {
+            var issues = await _ofApp.Relations.OnceAsync(name, nameof(TableHealth), () => OfSourceAsync(name, ct));
+            var isUnconcerned = issues.Exists(issue => issue.IsOfRejectedFiles)
+                && await new RejectedFiles(_ofApp, table).AreOfOtherPeriodsAsync(name, sources, ct);
+            return isUnconcerned ? issues.FindAll(issue => !issue.IsOfRejectedFiles) : issues;
+        });
     }
 
     private async Task<List<HealthIssue>> OfSourceAsync(string name, CancellationToken ct)

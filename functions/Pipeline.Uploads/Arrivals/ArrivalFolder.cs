@@ -68,10 +68,11 @@ internal sealed class ArrivalFolder
         && !LoadOptions.HaveChanged(Table, entry.Revision) ? entry : null;
 
     /// <summary>Keeps a file out until it or the table's rules change.</summary>
-    public void Reject(ObjectInfo file, string? error)
+    public void Reject(ObjectInfo file, string? error, string? statistics = null)
     {
         Exclude(file, UnloadedCause.Rejected, error);
-        if (FindRejection(file) is null) Keep(_unloaded[file.Path] with { Error = error, Revision = LoadOptions.RevisionOf(Table) });
+        if (FindRejection(file) is null)
+            Keep(_unloaded[file.Path] with { Error = error, Revision = LoadOptions.RevisionOf(Table), Statistics = statistics });
     }
 
     public void Keep(UnloadedEntry entry) => _unloaded[entry.Path] = entry;

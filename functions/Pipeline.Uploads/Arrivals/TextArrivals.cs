@@ -55,7 +55,7 @@ internal sealed class TextArrivals(IObjectStore store, ImportReceipts receipts, 
     {
         if (!LoadOptions.HaveChanged(folder.Table, outcome.Revision))
         {
-            folder.Reject(file, outcome.Error);
+            folder.Reject(file, outcome.Error, outcome.Statistics);
             return;
         }
 

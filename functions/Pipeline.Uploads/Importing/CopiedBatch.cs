@@ -77,7 +77,8 @@ internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, Table
         if ((await tables.Pseudonyms.FindAsync(plan.Dataset, ct)).Columns.Count == 0)
         {
             var reason = LoadOptions.WithStatements(plan.Dataset, error.Message, file.Path);
-            await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, reason) { Revision = plan.Revision }, ct);
+            var period = await RejectedPeriod.FindAsync(Store, await tables.FindLogAsync(plan.Dataset, ct), file, ct);
+            await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, reason) { Revision = plan.Revision, Statistics = period }, ct);
             return;
         }
 

@@ -41,12 +41,17 @@ public sealed record ImportedFile(string ETag, string? Error = null)
     /// <inheritdoc cref="UnloadedEntry.Revision"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Revision { get; init; }
+
+    /// <inheritdoc cref="UnloadedEntry.Statistics"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Statistics { get; init; }
 }
 
 /// <summary>
 /// Remembers which files of a dataset's folder are to become rows, and which have: a note for each, in the dataset's folder <c>_imports</c>. The files themselves stay
 /// as they came, and are no part of the table.
 /// </summary>
+/// <remarks>A receipt is a cache while its file has a record in the ledger. It decides only for a file without a record.</remarks>
 public sealed class ImportReceipts(IObjectStore store)
 {
     private const string Waiting = "_imports/waiting/";

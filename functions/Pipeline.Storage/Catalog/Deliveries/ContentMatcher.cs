@@ -112,7 +112,8 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         .SelectMany(file => file.Rows == 0 ? [] : KeysOf(file).Concat(KeysOf(file.Name, file.ChangedHash)), (file, key) => (file, key))
         .ToLookup(one => one.key, one => one.file);
 
-    private static List<string> KeysOf(FileRecord file) => file.Rows == 0 ? [] : KeysOf(file.Name, file.Hash, file.TextHash, file.LooseHash);
+    private static List<string> KeysOf(FileRecord file) =>
+        file.Rows == 0 ? [] : KeysOf(file.Name, file.Hash, file.TextHash, file.LooseHash);
 
     private static List<string> KeysOf(Delivery file) => KeysOf(file.Name, file.Hash, file.Findings.TextHash, file.Findings.LooseHash);
 

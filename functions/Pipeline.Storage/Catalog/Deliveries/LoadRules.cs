@@ -117,7 +117,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         foreach (var rule in layout.Where(one => one.Basis == LayoutBasis.Rule && !layout.Contains(one with { Basis = LayoutBasis.File })))
         {
             // Before version 1.6, a record had no layout, and a folder no options.
-            var values = old is { Layout: null, Version: null or FileRecord.EarlierVersion } ? [_options.Values.GetValueOrDefault(rule.Option)]
+            var values = old is { Layout: null, Version: null or FileRecord.EarlierVersion }
+                ? [_options.Values.GetValueOrDefault(rule.Option)]
                 : (old.Layout ?? []).Where(one => one.Option == rule.Option).Select(one => (string?)one.Value);
             if (values.FirstOrDefault(value => value is not null && !NameScope.Same(value, rule.Value)) is not { } earlier) continue;
             throw Rejected(correction, $"corrects a file that was read with {rule with { Value = earlier }}, but the rule is now {rule}, "

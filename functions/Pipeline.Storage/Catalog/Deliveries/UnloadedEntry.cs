@@ -38,6 +38,9 @@ internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cau
     /// <summary>For a rejected file, the <see cref="LoadOptions.RevisionOf">rules</see> that it did not fit.</summary>
     public string? Revision { get; init; }
 
+    /// <summary>For a rejected file, the <see cref="DeltaStatistics"/> of its calendar columns; null if its period is unknown.</summary>
+    public string? Statistics { get; init; }
+
     /// <summary>Whether the file was deleted, as it has real values of a pseudonymised dataset.</summary>
     public bool IsDeleted { get; init; }
 

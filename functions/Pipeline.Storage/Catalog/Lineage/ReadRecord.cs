@@ -51,7 +51,7 @@ internal sealed record ReadRecord(IReadOnlyList<string> Partitions, IReadOnlyLis
         return KeysOf(changed) is [_, ..] partitions ? new ReadRecord(partitions, Reads: [], ReplacesAll: false).StoreIn(table) : [];
     }
 
-    /// <summary>Whether the job has found no rows in a period. The record then stands for the partitions that late rows would have.</summary>
+    /// <summary>Whether the job has found no rows in a period. The record then stands for the partitions of late rows.</summary>
     public bool IsOfEmptyPeriod() => Partitions.Count == 0 && Reads.Any(read => read.Period is not null);
 
     /// <summary>The actions that store it, and that remove the records which then count for no partition and no empty period.</summary>

@@ -140,6 +140,37 @@ public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<Shar
         Assert.NotNull(await WarningAsync("edited_report"));
     }
 
+    [Theory]
+    [InlineData("value", "x.csv", "day,amount\n2026-12-03,VOID\n", false)]
+    [InlineData("header", "x.csv", "day,price\n2026-12-03,7\n", false)]
+    [InlineData("spanning", "x.csv", "day,amount\n2026-11-30,1\n2026-12-03,VOID\n", true)]
+    [InlineData("undated", "x.csv", "date,amount\n2026-12-03,7\n", true)]
+    [InlineData("misdated", "x.csv", "day,amount\n2026-12-03,7\n2026-12-32,7\n", true)]
+    [InlineData("cut", "x.csv", "day,amount\n2026-12-03,VOID\n2026-12-03", true)]
+    [InlineData("correcting", "11-03.csv", "day,amount\n2026-12-03,VOID\n", true)]
+    public async Task RejectedFile_DegradesAnotherMonth_OnlyIfItMayConcernThat(string name, string file, string text, bool concerns)
+    {
+        var table = $"with_{name}";
+        var folder = new DeliveryFolder(_cluster, table);
+        await _session.RunAsync($"create table {table} (day date, amount int)");
+        await folder.DeliverAsync("11-03.csv", $"{Header}2026-11-03,100\n");
+        await ReportAsync(table, "2026-11-01");
+        await _session.RunAsync(
+            $"create materialized view {table}_view as from {table} where month(day) = 11", $"create table {table}_all as from {table}",
+            $"create table {table}_both as from {table} where month(day) = 11 union all from {table}_all");
+
+        await folder.DeliverAsync(file, text);
+
+        Assert.Equal($"{file}:not loaded", await _session.RunAsync(
+            $"select file_name, state from information_schema.files where table_name = '{table}' and state <> 'loaded'"));
+        Assert.Equal(concerns, await WarningAsync($"{table}_report") is not null);
+        Assert.Equal(concerns, await WarningAsync($"{table}_view") is not null);
+        Assert.NotNull(await WarningAsync($"{table}_all"));
+        Assert.NotNull(await WarningAsync($"{table}_both"));
+        await ReportAsync(table, "2026-12-01");
+        Assert.Contains($"'{file}'", await WarningAsync($"{table}_report"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Month_StaysStale_WhenAStatementAddsToAnotherMonth()
     {

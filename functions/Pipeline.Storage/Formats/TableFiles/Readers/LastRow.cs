@@ -1,6 +1,6 @@
 namespace Pipeline.Storage;
 
-/// <summary>Finds the faults of a text file's last row that only the rows above show: an empty cell in a column without any other.</summary>
+/// <summary>Finds a total or a cut in a text file's last row. Both leave an empty cell in a column without any other.</summary>
 internal static class LastRow
 {
     /// <summary>The defect that a row has if it is the last one; null for none.</summary>
@@ -17,8 +17,8 @@ internal static class LastRow
     {
         for (var i = 0; i < above.Count; i++)
         {
-            var isKey = above[i] is { HasValues: true, HasGaps: false } column && (i == 0 || column.Dates is { Fits: true, HasDates: true });
-            if (isKey && row[i].Text.IsWhiteSpace()) return true;
+            var isKey = i == 0 || above[i].Dates is { Fits: true, HasDates: true };
+            if (isKey && above[i] is { HasValues: true, HasGaps: false } && row[i].Text.IsWhiteSpace()) return true;
         }
 
         return false;

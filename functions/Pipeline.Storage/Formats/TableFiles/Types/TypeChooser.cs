@@ -237,7 +237,8 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
         }
         else if (dates.AssumesDayFirst)
         {
-            _report.Add(guess with { Value = "dmy" }, $"Column '{name}' is read with the day first. If that is wrong, use --date-order mdy.");
+            _report.Add(ReadChoice.Of(DateOrder.Dmy, LayoutBasis.Guess),
+                $"Column '{name}' is read with the day first. If that is wrong, use --date-order mdy.");
         }
 
         if (dates is { Fits: true, HasYearsLast: true } && BasisOf(dates, order) is { } basis) _report.Add(ReadChoice.Of(order, basis));
