@@ -12,7 +12,7 @@ internal sealed class SourceCommits(DatasetCatalog datasets, DeltaSnapshot sourc
 
     private readonly ConcurrentDictionary<long, Lazy<Task<TableCommit?>>> _commits = [];
     private readonly ConcurrentDictionary<(string Path, string Columns), Lazy<Task<List<RowGroupStatistics>?>>> _lostDays = [];
-    private readonly Dictionary<long, Task<IReadOnlyList<DeltaAdd>>> _removed = [];
+    private readonly Dictionary<long, Task<TableDiff>> _diffs = [];
 
     /// <summary>The commit of a version; null if it has expired.</summary>
     public Task<TableCommit?> AtAsync(long version, CancellationToken ct) =>
@@ -44,26 +44,18 @@ internal sealed class SourceCommits(DatasetCatalog datasets, DeltaSnapshot sourc
     private async Task<IReadOnlyList<DeltaAdd>> RemovedByAsync(
         long before, IReadOnlyList<TableCommit> commits, int index, CancellationToken ct)
     {
-        Task<IReadOnlyList<DeltaAdd>> found;
-        lock (_removed)
+        Task<TableDiff>? diff;
+        lock (_diffs)
         {
-            if (!_removed.ContainsKey(before + 1 + index))
+            if (!_diffs.TryGetValue(before + 1 + index, out diff))
             {
-                var diff = TableDiff.OfAsync(datasets.Log, source, before + index, [.. commits.Skip(index)], ct);
-                foreach (var (later, commit) in commits.Index().Skip(index).Where(one => one.Item.Removed.Count > 0))
-                    _removed.TryAdd(before + 1 + later, SelectAsync(diff, commit));
+                diff = TableDiff.OfAsync(datasets.Log, source, before + index, [.. commits.Skip(index)], ct);
+                for (var later = index; later < commits.Count; later++) _diffs.TryAdd(before + 1 + later, diff);
             }
-
-            found = _removed[before + 1 + index];
         }
 
-        return await found;
-
-        static async Task<IReadOnlyList<DeltaAdd>> SelectAsync(Task<TableDiff> diff, TableCommit commit)
-        {
-            var paths = commit.Removed.Select(file => file.Path).ToHashSet();
-            return [.. (await diff).Removed.Where(file => paths.Contains(file.Path))];
-        }
+        var paths = commits[index].Removed.Select(file => file.Path).ToHashSet();
+        return [.. (await diff).Removed.Where(file => paths.Contains(file.Path))];
     }
 
     private async Task<bool> MayHaveLostRowsAsync(SourceRead read, List<FileCut> cuts, CancellationToken ct)

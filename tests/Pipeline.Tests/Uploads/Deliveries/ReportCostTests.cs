@@ -16,7 +16,7 @@ public sealed class ReportCostTests(ITestOutputHelper output)
     private static readonly DateOnly s_first = new(2026, 1, 1);
 
     [Fact]
-    public async Task Health_OfAReportWith300Partitions_ReadsEachCommitOnce_AndNoneAfterTheDailyDuty()
+    public async Task Health_OfAReportWith300Partitions_ReadsEachCommitOnce_AndFewAfterTheDailyDuty()
     {
         await using var cluster = await TestCluster.StartAsync(seed: 2, hosts: 1);
         var (session, folder) = (new ClusterSession(cluster), new DeliveryFolder(cluster, "sales"));
@@ -34,9 +34,9 @@ public sealed class ReportCostTests(ITestOutputHelper output)
         await session.RunAsync($"delete from sales where day = '{DayAt(Days - 1)}'");
         var saved = await CountAsync(restarts: true, expected: $"1 partition (day={DayAt(Days - 1)})");
 
-        Assert.InRange(cold, 1, Days + 150);
+        Assert.InRange(cold, 1, Days + 60);
         Assert.InRange(warm, 1, 15);
-        Assert.InRange(saved, 1, 150);
+        Assert.InRange(saved, 1, 130);
 
         async Task<int> CountAsync(bool restarts, string? expected)
         {
