@@ -24,9 +24,6 @@ internal static class FileOrigin
     /// <summary>Whether the origin of a file's rows must be carried over when some of them are removed.</summary>
     public static bool IsTracked(DeltaAdd file) => WriterOf(file) is not null || UploadOrigin.NameOf(file) is not null;
 
-    /// <summary>The list of a file's parts.</summary>
-    public static string ListOf(string dataset, string path) => DatasetFolders.OriginsOf(dataset, path);
-
     /// <summary>Says of a new file where its rows come from.</summary>
     public static async Task<DeltaAdd> TagAsync<T>(
         IObjectStore store, string dataset, DeltaAdd file, string writer, long from, long to, IReadOnlyList<T> parts, CancellationToken ct)

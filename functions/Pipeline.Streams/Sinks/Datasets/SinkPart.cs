@@ -39,7 +39,8 @@ internal static class SinkParts
     private static async Task<IReadOnlyList<SinkPart>> ReadOldAsync(IObjectStore store, string dataset, string path, long rows, CancellationToken cancellationToken)
     {
         if (!SinkFileName.TryParse(path, out var name)) return [new SinkPart("", 0, 0, 0, rows)];
-        return await store.FindJsonAsync<List<OutputWindow>>(DatasetFolders.Container, FileOrigin.ListOf(dataset, path), null, cancellationToken) is var (windows, _)
+        return await store.FindJsonAsync<List<OutputWindow>>(DatasetFolders.Container, DatasetFolders.OriginsOf(dataset, path), null,
+            cancellationToken) is var (windows, _)
             ? [.. windows.Select(w => new SinkPart(name.Place, name.Commit?.Generation ?? 0, w.Start, w.End, w.Rows))]
             : [new SinkPart(name.Place, name.Commit?.Generation ?? 0, name.Start, name.End, rows, name.Commit?.Number)];
     }
