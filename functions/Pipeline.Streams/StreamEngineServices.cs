@@ -25,10 +25,15 @@ internal static class StreamEngineServices
                 provider.GetRequiredService<EventHubLog>(), provider.GetRequiredService<HubSlots>(), provider.GetService<IKafkaLog>(),
                 provider.GetService<IHubNamespace>())
             {
-                Views = new ViewLogs(provider.GetRequiredService<Changelog>()),
+                Views = new ViewLogs(provider.GetRequiredService<ViewTables>()),
             })
             .AddSingleton<Changelog>()
-            .AddSingleton<ViewWatermarks>()
+            .AddSingleton<ChangelogStore>()
+            .AddSingleton<ChangeSignals>()
+            .AddSingleton<ViewFollowers>()
+            .AddSingleton<ViewHeads>()
+            .AddSingleton<ViewRouter>()
+            .AddSingleton<ViewTables>()
             .AddSingleton<StepPlanner>()
             .AddSingleton<ViewSubscriptions>()
             .AddSingleton<ViewInputPlanner>()

@@ -180,6 +180,7 @@ public sealed class StreamService
             await _end.EndAsync(active, cancellationToken);
             await _end.ResolveAlertsAsync(active, next: null, cancellationToken);
         }
+        await _end.RemoveChangelogAsync(name, cancellationToken);
         await _states.RemoveStreamAsync(name, _ => true, cancellationToken);
         await _sinkStates.RemoveAsync(name, cancellationToken);
         await _definitions.ForgetPolicyAsync(name, cancellationToken);
@@ -318,6 +319,8 @@ public sealed class StreamService
 
     private static string DescribeShuffle(StreamDefinition definition, CompiledStream compiled)
     {
+        if (compiled.ReadsViewsTogether)
+            return "reads its views in one partition, at the same positions of their sources";
         if (!compiled.IsShuffled)
             return "processes each partition independently";
         var rows = compiled.GathersEvents ? "events" : "groups";

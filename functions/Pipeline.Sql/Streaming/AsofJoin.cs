@@ -16,7 +16,7 @@ internal sealed class AsofJoin(BoundStream query, JoinNode join)
 
     public StreamRows Derive()
     {
-        if (join.Kind is not (JoinKind.Inner or JoinKind.Left) || !query.ReadsDirectly(join)
+        if (join.Kind is not (JoinKind.Inner or JoinKind.Left) || !query.ReadsEvents(join)
             || !join.Conditions.Any(condition => _left.IsAfter(_right, condition)))
         {
             return query.Unbounded(join, "A stream ASOF join must match the latest preceding event: "

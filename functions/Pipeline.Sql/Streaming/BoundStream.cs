@@ -68,8 +68,16 @@ internal sealed class BoundStream(
     /// <summary>Whether an operator reads its sources without a subquery in between.</summary>
     public bool ReadsDirectly(PlanNode node) => Scans(node).All(scan => AreInOneSelect(scan, node));
 
-    /// <summary>Whether an operator reads a view with a watermark, once.</summary>
-    public bool ReadsOneView(PlanNode node) => Rules.HasViewWatermark && CanSplit && Scans(node).Count() == 1;
+    /// <summary>
+    /// Whether event time passes through subqueries, CTEs and views. The stored queries of earlier versions keep their plans, and so does
+    /// a query that stores its events for a time to live.
+    /// </summary>
+    public bool FollowsTimeThroughSubqueries =>
+        CanSplit && (Rules.HasViewWatermark || Rules is { HasEarlierSemantics: false, Layout: StateLayout.Current, Ttl: null });
+
+    /// <summary>Whether each input of an operator has the rows of one scan of a source, with their event time.</summary>
+    public bool ReadsEvents(PlanNode node) =>
+        ReadsDirectly(node) || (FollowsTimeThroughSubqueries && node.Inputs.All(input => Scans(input).Count() <= 1));
 
     /// <summary>The conditions that the rows of an operator must meet before they are grouped or projected.</summary>
     public IEnumerable<SqlExpr> ConditionsOn(PlanNode node) => Above(node)

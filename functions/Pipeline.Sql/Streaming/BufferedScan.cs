@@ -50,7 +50,7 @@ internal sealed class BufferedScan
         var buffered =
             new ScanNode(Scan.Table with { Name = HistoryPlan.TableName(Source) }, columns, [_query.Compiler.FromText(condition)]);
         var plan = StreamShape.Replace(_plan, Scan, buffered);
-        return _query.Rules.HasViewWatermark ? PassThrough(plan) : plan;
+        return _query.FollowsTimeThroughSubqueries ? PassThrough(plan) : plan;
 
         PlanNode PassThrough(PlanNode node)
         {
@@ -62,13 +62,22 @@ internal sealed class BufferedScan
     }
 
     /// <summary>The column of the scan that a value over the plan is; null if it is computed.</summary>
-    public PlanColumn? ColumnOf(SqlExpr value) => value.AsColumn is not { } column ? null : Scan.Read.FirstOrDefault(
-        read => read == column || (_query.Rules.HasViewWatermark && StreamShape.CopiesOf(read, _plan).Contains(column)));
+    public PlanColumn? ColumnOf(SqlExpr value) =>
+        value.AsColumn is { } column ? Scan.Read.FirstOrDefault(read => CopiesOf(read).Contains(column)) : null;
+
+    /// <summary>Whether a column of the plan is the event time.</summary>
+    public bool IsTime(PlanColumn? column) => column is not null && CopiesOf(Time).Contains(column);
+
+    private HashSet<PlanColumn> CopiesOf(PlanColumn read) =>
+        _query.FollowsTimeThroughSubqueries ? StreamShape.CopiesOf(read, _plan) : [read];
+
+    private SqlExpr InScan(SqlExpr value) => ColumnOf(value) is { } read && read != value.AsColumn ? SqlExpr.Of(read) : value;
 
     /// <summary>The equalities of its columns with those of another scan. Values of different types would be hashed differently.</summary>
     public List<JoinKey> EqualColumns(BufferedScan other, IEnumerable<SqlExpr> conditions) =>
     [
-        .. JoinKey.Pairs(conditions, [.. Scan.Read], [.. other.Scan.Read]).DistinctBy(key => (key.Left, key.Right))
+        .. JoinKey.Pairs(conditions, [.. Scan.Read.SelectMany(CopiesOf)], [.. other.Scan.Read.SelectMany(other.CopiesOf)])
+            .Select(key => key with { Left = InScan(key.Left), Right = other.InScan(key.Right) }).DistinctBy(key => (key.Left, key.Right))
             .Where(key => !key.MatchesNulls && key.Left.AsColumn is { } column && column.Type == key.Right.AsColumn?.Type),
     ];
 
@@ -79,7 +88,7 @@ internal sealed class BufferedScan
 
     /// <summary>Whether a condition says that its event is after that of another scan, or at the same time.</summary>
     public bool IsAfter(BufferedScan other, SqlExpr condition) =>
-        _query.Compiler.Inequalities(condition) is [var (earlier, later)] && earlier.AsColumn == other.Time && later.AsColumn == Time;
+        _query.Compiler.Inequalities(condition) is [var (earlier, later)] && other.IsTime(earlier.AsColumn) && IsTime(later.AsColumn);
 
     /// <summary>A query for the row ids of the first or last events of each key before the horizon; null if none are needed.</summary>
     /// <param name="conditions">Which events count, beside the plan's own conditions: others would push them out.</param>

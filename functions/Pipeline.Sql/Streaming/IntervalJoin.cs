@@ -80,6 +80,6 @@ internal sealed class IntervalJoin(BoundStream query, PlanNode join)
 
     // Of an expression over the time of one side: by how many microseconds it is later than that time.
     private async Task<(int Side, long Min, long Max)?> ShiftOfAsync(SqlExpr value) =>
-        value.Columns is [var column] && _sides.FindIndex(own => own.Time == column) is var side and >= 0
+        value.Columns is [var column] && _sides.FindIndex(own => own.IsTime(column)) is var side and >= 0
         && await query.Compiler.ShiftAsync(value) is var (min, max) ? (side, min, max) : null;
 }

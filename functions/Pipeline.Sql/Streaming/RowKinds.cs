@@ -42,10 +42,10 @@ internal sealed class RowKinds(BoundStream query)
                 $"A SELECT around a stream-stream join or OVER can only filter and project. For anything else, {UseHub}"),
             (SetNode, _) when query.IsStateless(node) => inputs[0],
             _ when _released.StoresRowsAround(node) => query.Unbounded(node, WhyUnbounded(node)),
-            (WindowNode window, _) when query.ReadsDirectly(node) || query.ReadsOneView(node) =>
+            (WindowNode window, _) when query.ReadsEvents(node) =>
                 await new OverRule(query, window).DeriveAsync(),
             (JoinNode { Method: JoinMethod.Asof } join, [_, _]) => new AsofJoin(query, join).Derive(),
-            (InnerJoinNode or JoinNode { Method: JoinMethod.Regular }, [_, _]) when query.ReadsDirectly(node) =>
+            (InnerJoinNode or JoinNode { Method: JoinMethod.Regular }, [_, _]) when query.ReadsEvents(node) =>
                 await new IntervalJoin(query, node).DeriveAsync(),
             _ => query.Unbounded(node, WhyUnbounded(node)),
         };
@@ -116,6 +116,8 @@ internal sealed class RowKinds(BoundStream query)
         if (joined.OnTime.Count > 0 && !joined.IsTemporalJoin)
             return $"Only inner and temporal joins can be grouped in the same query. For other joins and OVER, {UseHub}";
         var times = query.Scans(joined.Node).Where(scan => !query.EventsOf(scan).Rules.HasDeletes).Select(query.TimeOf);
+        if (query.FollowsTimeThroughSubqueries)
+            times = times.OfType<PlanColumn>().SelectMany(own => StreamShape.CopiesOf(own, joined.Node));
         return window is null || (window.Time.AsColumn is { } time && times.Contains(time)) ? null
             : "A window over a join must use the event time of one side";
     }

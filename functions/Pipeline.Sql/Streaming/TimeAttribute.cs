@@ -22,6 +22,12 @@ internal sealed record TimeAttribute(string Column, TimeAttributeKind Kind)
             return [.. starts, .. Copies(window.End, TimeAttributeKind.WindowEnd)];
         }
 
+        if (plan is RowPlan && query.Scans(query.Root).Count() > 1)
+        {
+            // A column of a union must be the event time on every side.
+            return Named(query.KeyColumns(query.Root, TimeOf) ?? [], TimeAttributeKind.EventTime);
+        }
+
         // Only the first source has an event in each row.
         var first = query.Scans(query.Root).First();
         var isOptional = query.Root.Descendants().Any(node => node is JoinNode { Kind: JoinKind.Full });
@@ -32,8 +38,16 @@ internal sealed record TimeAttribute(string Column, TimeAttributeKind Kind)
             var groups = query.Root.Descendants().OfType<AggregateNode>().SelectMany(node => node.Groups);
             var copies = groups.Where(group => group.Value.AsColumn == column).Select(group => group.Column).Append(column)
                 .SelectMany(own => StreamShape.CopiesOf(own, query.Root)).ToHashSet();
+            return Named(copies, kind);
+        }
+
+        HashSet<PlanColumn>? TimeOf(PlanNode node) =>
+            node is ScanNode scan && query.Changes(scan) ? [.. scan.Read.Where(column => column == query.TimeOf(scan))] : null;
+
+        List<TimeAttribute> Named(HashSet<PlanColumn> columns, TimeAttributeKind kind)
+        {
             var stored = ParquetCarrier.WithStoredNames(plan.Result);
-            return query.Root.PositionsOf(copies).ConvertAll(position => new TimeAttribute(stored[position].Name, kind));
+            return query.Root.PositionsOf(columns).ConvertAll(position => new TimeAttribute(stored[position].Name, kind));
         }
     }
 }

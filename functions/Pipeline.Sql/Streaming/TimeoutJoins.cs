@@ -7,9 +7,9 @@ namespace Pipeline.Sql;
 internal static class TimeoutJoins
 {
     private const string Message = "This outer join or subquery has a deadline that it cannot wait for, so each event would at once count "
-        + "as unmatched. Join the two sources by their event times, without a view, CTE or subquery in between: FROM a LEFT JOIN b "
+        + "as unmatched. Join the two sources or views by their event times, with a lower and an upper bound: FROM a LEFT JOIN b "
         + "ON b.id = a.id AND b.time BETWEEN a.time AND a.time + INTERVAL '10 minutes' WHERE b.id IS NULL. "
-        + "Filter b in ON and a in WHERE, and aggregate the result in a further view.";
+        + "Aggregate the result in a further view.";
 
     /// <summary>The error for a query that is about to store the rows of its sources; null if it has no such join.</summary>
     public static async Task<SqlException?> FindErrorAsync(BoundStream query)

@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
 /// <summary>Adds live views to the logs of sources. A sequence number is a version, and 0 stands for the latest snapshot.</summary>
-internal sealed class ViewLogs(Changelog changelog) : IPartitionLog
+internal sealed class ViewLogs(ViewTables tables) : IPartitionLog
 {
     public Task<int> CountPartitionsAsync(string hub, CancellationToken cancellationToken) => Task.FromResult(1);
 
@@ -9,7 +9,7 @@ internal sealed class ViewLogs(Changelog changelog) : IPartitionLog
     {
         // A lag is shown to those who may see the stream, but not the view below it.
         Storage.AccessContext.Leave();
-        var table = await changelog.GetAsync(ViewHub.ViewOf(hub), cancellationToken);
+        var table = await tables.GetAsync(ViewHub.ViewOf(hub), cancellationToken);
         return new LogRange(0, table.Version, table.CommittedAt);
     }
 

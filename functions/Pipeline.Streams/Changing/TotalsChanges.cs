@@ -30,7 +30,7 @@ internal static class TotalsChanges
 
         using var folder = TaskFolder.Create();
         var (columns, file) = (ParquetCarrier.WithStoredNames(output.Columns), folder.File("changes.parquet"));
-        using (var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path }))
+        using (var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path }))
         {
             session.AddTable(new TableSchema("former", columns),
                 previous is null ? [] : [new ParquetFile(await states.FetchAsync(previous.Blob, folder, cancellationToken))]);
@@ -59,26 +59,30 @@ internal static class TotalsChanges
     /// <summary>A query for one row of each key for which one of an alert's conditions holds.</summary>
     public static string FiredSql(string rows, IEnumerable<string> conditions, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<int> key)
     {
-        var groups = string.Join(", ", key.Select(i => SqlText.Name(columns[i].Name)).DefaultIfEmpty("NULL"));
-        var order = string.Join(", ", columns.Select(column => $"{SqlText.Name(column.Name)} DESC"));
-        return $"FROM (FROM {rows} WHERE {string.Join(" OR ", conditions.Select(Holds).Append("false"))}) "
-            + $"QUALIFY row_number() OVER (PARTITION BY {groups} ORDER BY {order}) = 1";
+        var fired = $"(FROM {rows} WHERE {string.Join(" OR ", conditions.Select(Holds).Append("false"))})";
+        return OneRowOfEachKey(fired, columns, [.. key.Select(i => columns[i].Name)]);
     }
 
     private static string Holds(string condition) => $"coalesce(CAST(({condition}\n) AS BOOLEAN), false)";
 
-    // Returns whether the latest rows repeat a key. The greatest row of a key counts, so both versions agree on it.
+    /// <summary>A query for the rows of a table that a sink with a key has: the greatest row of each key, so all versions agree.</summary>
+    public static string OneRowOfEachKey(string table, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<string> key)
+    {
+        var order = string.Join(", ", columns.Select(column => $"{SqlText.Name(column.Name)} DESC"));
+        var groups = string.Join(", ", key.Select(SqlText.Name).DefaultIfEmpty("NULL"));
+        return $"FROM {table} QUALIFY row_number() OVER (PARTITION BY {groups} ORDER BY {order}) = 1";
+    }
+
+    // Returns whether the latest rows repeat a key.
     private static bool KeepOneRowOfEachKey(
         DuckDbSession session, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<int> key, CancellationToken cancellationToken)
     {
         var (names, repeats) = (string.Join(", ", key.Select(i => SqlText.Name(columns[i].Name))), false);
-        var order = string.Join(", ", columns.Select(column => $"{SqlText.Name(column.Name)} DESC"));
         foreach (var table in (string[])["former", "latest"])
         {
             repeats = session.Count($"(SELECT 1 FROM {table} GROUP BY {names} HAVING count(*) > 1 LIMIT 1)") > 0;
             if (!repeats) continue;
-            session.Create($"{table}_unique", $"FROM {table} QUALIFY row_number() OVER (PARTITION BY {names} ORDER BY {order}) = 1",
-                cancellationToken);
+            session.Create($"{table}_unique", OneRowOfEachKey(table, columns, [.. key.Select(i => columns[i].Name)]), cancellationToken);
             session.Execute($"CREATE OR REPLACE VIEW {table} AS FROM {table}_unique");
         }
 
@@ -115,9 +119,11 @@ internal static class TotalsChanges
         DuckDbSession session, StreamOutput output, string deleted, string changed, CancellationToken cancellationToken)
     {
         var columns = ParquetCarrier.WithStoredNames(output.Columns);
-        var count = session.Create("deleted", deleted, cancellationToken);
+        // A table of the deleted rows would keep the database from returning to its pool.
+        var count = session.Count($"({deleted})");
+        if (count == 0) deleted = "FROM latest LIMIT 0";
         var rows = await session.WriteResultAsync(
-            $"SELECT * EXCLUDE ({SplitNames.Order}) FROM (SELECT 0 AS {SplitNames.Order}, * FROM deleted UNION ALL "
+            $"SELECT * EXCLUDE ({SplitNames.Order}) FROM (SELECT 0 AS {SplitNames.Order}, * FROM ({deleted}) UNION ALL "
             + $"SELECT 1, * FROM ({changed}) ORDER BY ALL)",
             columns, output.File, "snappy", [], cancellationToken);
         return output with

@@ -11,8 +11,7 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
         Stream.Definition.Delivered == new DeliveredResult(Stream.Definition.Generation, Stream.Definition.SpecVersion);
 
     /// <summary>Whether the partition emits totals.</summary>
-    public bool IsEmitter =>
-        Stream.Query.IsTotal && session.Place.Stage == (Stream.Compiled.IsShuffled ? StreamStage.Shuffle : StreamStage.Input);
+    public bool IsEmitter => Stream.Query.IsTotal && session.Place.Stage == Stream.LastStage;
 
     /// <summary>Whether the sinks have rows of another version of the spec, so that all rows must be emitted, changed or not.</summary>
     public bool IsOutdated => IsEmitter && (Last is { } last
@@ -39,9 +38,11 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
         session.Task.Incremental?.AdvanceClock(Micros.Of(time.GetUtcNow()));
         if (IsOutdated)
             session.Task.Repeat();
+        if (session.Task.Incremental is not { } engine)
+            return;
         // The engine knows what was emitted only from its own first output on.
-        if (session.Task.Incremental is { } engine)
-            engine.AllowsPart = Last?.SpecVersion is not null && Stream.Compiled.Sinks.All(sink => sink.TakesChanges);
+        engine.AllowsPart = Last?.SpecVersion is not null && Stream.Compiled.Sinks.All(sink => sink.TakesChanges);
+        engine.RebuildsFewRows = session.Pace.IsUrgent;
     }
 
     /// <summary>What the output that was just computed replaces; null if there is nothing, or no sink needs to know.</summary>

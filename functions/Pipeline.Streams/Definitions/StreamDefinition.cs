@@ -129,4 +129,8 @@ internal sealed record DeliveredResult(int Generation, int SpecVersion);
 /// <param name="Generation">The generation that reads the snapshot.</param>
 /// <param name="Version">The last version of the view that was read before.</param>
 /// <param name="Watermark">The event time up to which results were emitted.</param>
-internal sealed record DeliveredRows(int Generation, long Version, long Watermark);
+internal sealed record DeliveredRows(int Generation, long Version, long Watermark)
+{
+    /// <inheritdoc cref="PartitionState.Views"/>
+    public IReadOnlyDictionary<int, ViewCheckpoint>? Views { get; init; }
+}

@@ -29,6 +29,9 @@ internal sealed class IncrementalQuery(DuckDbSession session, MaintainedPlan pla
     /// <summary>Whether the next output may be a part of a large result.</summary>
     public bool AllowsPart { get; set; }
 
+    /// <summary>Whether somebody waits for each output, so that a small result is computed whole: that takes half the statements.</summary>
+    public bool RebuildsFewRows { get; set; }
+
     /// <summary>Whether the last output has only the rows of the sinks' keys that changed.</summary>
     public bool IsPart { get; private set; }
 
@@ -108,6 +111,7 @@ internal sealed class IncrementalQuery(DuckDbSession session, MaintainedPlan pla
     private bool TryUpdate(CancellationToken cancellationToken)
     {
         if (_totals.Table is null && _rows is >= SomeTotals and < FewRows && 2 * (state.Added - _applied.Total) > _rows) return false;
+        if (RebuildsFewRows && _rows < SomeTotals && state.Rows < 10 * SomeTotals) return false;
         // A merge drops the events that have left a top N.
         if (_built is not var (revision, merges) || _plan.Inputs.Any(input => input.Keys.Count == 0)
             || (merges != state.Merges && _totals.Table?.Needed.Count > 0) || _replaced > Math.Max(FewRows, _rows))

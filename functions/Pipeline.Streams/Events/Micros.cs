@@ -3,6 +3,9 @@ namespace Pipeline.Streams;
 /// <summary>Times as streams count them: microseconds since 1970-01-01 UTC.</summary>
 internal static class Micros
 {
+    /// <summary>Checkpoints have this time, or an earlier one, for "not yet".</summary>
+    public const long Earliest = long.MinValue / 8;
+
     /// <summary>Microseconds of a time.</summary>
     public static long Of(DateTimeOffset time) => (time.UtcTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
 

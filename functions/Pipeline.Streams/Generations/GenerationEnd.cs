@@ -11,7 +11,11 @@ internal sealed class GenerationEnd(WorkerServices services)
     {
         foreach (var place in await services.States.PlacesAsync(stream.Name, stream.Definition.Generation, cancellationToken))
         {
-            var rest = (await EndAsync(place, cancellationToken)).Outbox.Where(e => e.Kind != OutboxKind.Shuffle).ToList();
+            var last = await EndAsync(place, cancellationToken);
+            // Readers that are ahead of the table need these entries to go on with the next generation.
+            if (last.Changelog?.Entries is { } entries && entries.Any(entry => entry.Kind == EntryKind.Published))
+                await services.Changelogs.ArchiveAsync(place, entries, cancellationToken);
+            var rest = last.Outbox.Where(e => e.Kind != OutboxKind.Shuffle).ToList();
             if (rest.Count == 0) continue;
             using var folder = TaskFolder.Create();
             var replay = StreamReplay.Of(stream.Definition, await ReplayStart.SinceAsync(stream, place, services.Log, cancellationToken));
@@ -32,6 +36,13 @@ internal sealed class GenerationEnd(WorkerServices services)
     /// <inheritdoc cref="RemovedAlerts.ResolveAsync"/>
     public Task ResolveAlertsAsync(ActiveStream old, AlertHistory? next, CancellationToken ct) =>
         new RemovedAlerts(services).ResolveAsync(old, next, Owner.Instance, ct);
+
+    /// <summary>Deletes what a removed stream has published for its readers.</summary>
+    public async Task RemoveChangelogAsync(string stream, CancellationToken cancellationToken)
+    {
+        await services.Changelogs.ClearAsync(stream, retained: new HashSet<string>(), cancellationToken);
+        await services.Followers.RemoveAsync(stream, cancellationToken);
+    }
 
     // An owner that commits at this moment wins; its output is sent, too.
     private async Task<PartitionState> EndAsync(StreamPlace place, CancellationToken cancellationToken)

@@ -12,8 +12,7 @@ internal sealed class GenerationRows(ActiveStream stream, WorkerServices service
     /// <summary>How many messages of the shuffle were lost on their way.</summary>
     public long Lost { get; private set; }
 
-    private IEnumerable<PartitionState> Emitters =>
-        States.Where(s => s.Key.Stage == (stream.Compiled.IsShuffled ? StreamStage.Shuffle : StreamStage.Input)).Select(s => s.Value);
+    private IEnumerable<PartitionState> Emitters => States.Where(s => s.Key.Stage == stream.LastStage).Select(s => s.Value);
 
     /// <summary>Loads the states; those of the shuffle first, so that none is ahead of its senders.</summary>
     public async Task LoadAsync(CancellationToken cancellationToken)

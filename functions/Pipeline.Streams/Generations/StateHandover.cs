@@ -41,7 +41,8 @@ internal sealed class StateHandover(ActiveStream old, ActiveStream next, WorkerS
             Partition("result", ResultSql(emitted), ResultHash());
 
         var closing = rows.States.Values.Select(state => state.Position).ToList();
-        foreach (var place in next.Shuffles.Take(By == ShuffleBy.Everything ? 1 : Count))
+        var emitters = next.Compiled.ReadsViewsTogether ? [next.Place(StreamStage.Input, 0)] : next.Shuffles;
+        foreach (var place in emitters.Take(By == ShuffleBy.Everything ? 1 : Count))
         {
             var state = new PartitionState
             {
@@ -69,7 +70,7 @@ internal sealed class StateHandover(ActiveStream old, ActiveStream next, WorkerS
         }
     }
 
-    private int Count => next.Definition.ShufflePartitions;
+    private int Count => Math.Max(1, next.Definition.ShufflePartitions);
 
     private string ResultSql(string emitted)
     {

@@ -174,7 +174,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         var hasSameState = !movesHub && Array.TrueForAll(s_events, field => Same(field, old.Spec, document))
             && TtlOf(old.Spec) == TtlOf(document) && KeepsColumns(old.Spec, document)
                 && active.Compiled.Result.SequenceEqual(changed.Result)
-            && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey);
+            && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey)
+            && changed.ReadsViewsTogether == active.Compiled.ReadsViewsTogether;
         // Pending output knows its sinks by their positions.
         if (hasSameState
             && (Same("sinks", old.Spec, document) || (await LoadAsync(old, cancellationToken)).Values.All(s => s.Outbox is [])))

@@ -172,7 +172,8 @@ internal sealed class StreamGenerations(
             Origin = old.Origin ?? old.From,
             IsReplay = true,
             Delivered = isDelivered ? new DeliveredResult(old.Generation + 1, old.SpecVersion) : null,
-            DeliveredRows = stream.Spec.Rules.HasViewWatermark ? DeliveredBy(stream, states.Find(state => state.Commit > 0)) : null,
+            DeliveredRows = !stream.Query.IsTotal && (stream.Spec.Rules.HasViewWatermark || stream.Compiled.ReadsViewsTogether)
+                ? DeliveredBy(stream, states.Find(state => state.Commit > 0)) : null,
         };
         await BeginAsync(stream, stream.ETag, next, hubs, ct);
     }
@@ -188,7 +189,7 @@ internal sealed class StreamGenerations(
     private static DeliveredRows? DeliveredBy(ActiveStream stream, PartitionState? last)
     {
         var next = stream.Definition.Generation + 1;
-        if (last is not null) return new DeliveredRows(next, last.LastSequence, last.Position.Watermark);
+        if (last is not null) return new DeliveredRows(next, last.LastSequence, last.Position.Watermark) { Views = last.Views };
         // The changes since those rows could not be read, so a query that needs them sends all again.
         return stream is { DeliveredRows: { } earlier, Query.Plan: not Sql.RowPlan } ? earlier with { Generation = next } : null;
     }
@@ -237,6 +238,7 @@ internal sealed class StreamGenerations(
                 LastSequence = after,
                 LastEnqueued = state.LastEnqueued,
                 LastRecord = state.LastRecord,
+                Views = state.Views,
                 MaxEventTime = state.MaxEventTime,
                 Watermark = state.Watermark,
                 Counters = state.Counters,

@@ -25,15 +25,17 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
         Sources.Where(source => HasSameRows(source) && _after.Table!.Tables[source].Identity == RowIdentity.PrimaryKey);
 
     // Events on their way through the shuffle are not states yet, and the events of a join are no part of a handover.
+    // A view is read again from its snapshot.
     private IEnumerable<int> Sources => Enumerable.Range(0, old.Compiled.GathersEvents || old.Query.HasHistory || changed.Query.HasHistory
-        ? 0 : Math.Min(old.Spec.Sources.Count, changed.Spec.Sources.Count));
+        ? 0 : Math.Min(old.Spec.Sources.Count, changed.Spec.Sources.Count)).Where(source => !ViewHub.Is(old.Definition.Hubs[source]));
 
     /// <summary>
     /// The sources of a stream whose stored rows know their place in the log, so that a rewind retains what it does not read.
     /// </summary>
     public static IEnumerable<int> Rewindable(ActiveStream stream) =>
         (stream.Compiled.GathersEvents ? [] : stream.Query.State?.Table?.Tables ?? []).Index()
-            .Where(table => table.Item.Identity != RowIdentity.Values).Select(table => table.Index);
+            .Where(table => table.Item.Identity != RowIdentity.Values && !ViewHub.Is(stream.Definition.Hubs[table.Index]))
+            .Select(table => table.Index);
 
     /// <summary>Rejects a rewind that would erase rows which it cannot compute again.</summary>
     /// <exception cref="SpecException">It is one.</exception>

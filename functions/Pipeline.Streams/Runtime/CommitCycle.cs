@@ -12,7 +12,7 @@ namespace Pipeline.Streams;
 /// all of their messages (<see cref="HeldMessages"/>), and the sinks take its output at once. The first commits after a quiet time are not
 /// delayed.
 /// </remarks>
-internal sealed class CommitCycle(TimeSpan length, TimeSpan offset, TimeProvider time)
+internal sealed class CommitCycle(PartitionSession session, TimeSpan length, TimeSpan offset, TimeProvider time)
 {
     /// <summary>So many events are worth a commit of their own.</summary>
     public const int MaxBufferedEvents = 5_000;
@@ -29,23 +29,26 @@ internal sealed class CommitCycle(TimeSpan length, TimeSpan offset, TimeProvider
     private DateTimeOffset _committedAt;
     private int _commits;
 
+    /// <summary>How long a cycle is. The cycles of a followed view end at <see cref="Barriers"/>.</summary>
+    public TimeSpan Length => session.Pace.IsFollowed ? Barriers.AtMost(length) : length;
+
     /// <summary>Whether a cycle has ended since the last commit.</summary>
     public bool HasEnded => NumberAt(time.GetUtcNow()) != NumberAt(_committedAt);
 
     /// <summary>The cycle of a stream; null if its output cannot wait, or its partitions would be taken for idle meanwhile.</summary>
-    public static CommitCycle? Of(ActiveStream stream, WorkerServices services)
+    public static CommitCycle? Of(PartitionSession session, WorkerServices services)
     {
-        var length = services.Datasets.Interval - s_reserve;
+        var (stream, length) = (session.Stream, services.Datasets.Interval - s_reserve);
         if (!stream.Compiled.WritesOnlyDatasets || length < s_reserve || stream.Spec.Watermark.Idle < 2 * length)
             return null;
         // Streams take turns.
         var offset = length * (SHA256.HashData(Encoding.UTF8.GetBytes(stream.Name))[0] / 256.0);
-        return new CommitCycle(length, offset, services.Time);
+        return new CommitCycle(session, length, offset, services.Time);
     }
 
     /// <summary>Whether so many uncommitted events wait for the end of the cycle.</summary>
-    public bool Buffers(long events) =>
-        events < MaxBufferedEvents && (_commits >= BurstCommits || (_commits >= SlowBurstCommits && _committedAt - _busySince >= length));
+    public bool Buffers(long events) => !session.Pace.IsUrgent && events < MaxBufferedEvents
+        && (_commits >= BurstCommits || (_commits >= SlowBurstCommits && _committedAt - _busySince >= length));
 
     /// <summary>Notes that events have arrived.</summary>
     public void Arrived()
@@ -59,5 +62,6 @@ internal sealed class CommitCycle(TimeSpan length, TimeSpan offset, TimeProvider
     /// <summary>Notes a commit.</summary>
     public void Committed() => (_committedAt, _commits) = (time.GetUtcNow(), Math.Min(_commits + 1, BurstCommits));
 
-    private long NumberAt(DateTimeOffset moment) => (moment.UtcTicks + offset.Ticks) / length.Ticks;
+    private long NumberAt(DateTimeOffset moment) =>
+        session.Pace.IsFollowed ? Barriers.Last(Micros.Of(moment), Length) : (moment.UtcTicks + offset.Ticks) / length.Ticks;
 }

@@ -24,6 +24,7 @@ internal sealed class CommitPace(PartitionSession session, TimeProvider time, Ti
     private static readonly TimeSpan MinBacklogAge = TimeSpan.FromMilliseconds(250);
 
     private long _committedAt;
+    private long _committedBy;
     private long _steppedAt;
     private long? _backlogAt;
 
@@ -35,6 +36,13 @@ internal sealed class CommitPace(PartitionSession session, TimeProvider time, Ti
 
     /// <summary>Whether the events that were taken have waited long enough for the query.</summary>
     public bool IsStepDue => time.GetElapsedTime(_steppedAt) >= StepInterval;
+
+    /// <summary>Of a followed view: the time between two commits.</summary>
+    public TimeSpan BarrierInterval =>
+        Barriers.AtMost(StepInterval) is var ofRate && ofRate > session.BarrierInterval ? ofRate : session.BarrierInterval;
+
+    /// <summary>Of a followed view: whether the clock has passed a barrier since the last commit.</summary>
+    public bool HasPassedBarrier => Barriers.Last(Micros.Of(time.GetUtcNow()), BarrierInterval) > _committedBy;
 
     private TimeSpan StepInterval =>
         MinStepInterval * Math.Max(batchInterval / MinStepInterval, Math.Min(session.State.Rate.PerSecond / ModerateRate, MaxStretch));
@@ -67,5 +75,5 @@ internal sealed class CommitPace(PartitionSession session, TimeProvider time, Ti
     public void Stepped() => _steppedAt = time.GetTimestamp();
 
     /// <summary>Notes a commit.</summary>
-    public void Committed() => _committedAt = time.GetTimestamp();
+    public void Committed() => (_committedAt, _committedBy) = (time.GetTimestamp(), Micros.Of(time.GetUtcNow()));
 }

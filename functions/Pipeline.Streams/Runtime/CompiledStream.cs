@@ -23,7 +23,24 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
         && ((Spec.Deduplicate is not null && Spec.PartitionKey.Count == 0) || Query.GathersEvents(Spec.PartitionKey));
 
     /// <summary>Whether groups, or events, are brought together through the shuffle.</summary>
-    public bool IsShuffled => GathersEvents || (Query.IsWindowed && !Spec.Rules.HasViewWatermark && Query.NeedsShuffle(Spec.PartitionKey));
+    public bool IsShuffled => GathersEvents
+        || (Query.IsWindowed && !Spec.Rules.HasViewWatermark && !ReadsViewsTogether && Query.NeedsShuffle(Spec.PartitionKey));
+
+    /// <summary>
+    /// Whether one partition reads all inputs, which are views, at the same positions of their sources. A query that an earlier version
+    /// stored keeps a partition for each view.
+    /// </summary>
+    public bool ReadsViewsTogether { get; } = !Spec.Rules.HasEarlierSemantics && Spec.Sources.All(source => ViewHub.Is(source.Hub));
+
+    /// <summary>Whether one of its inputs is a live view.</summary>
+    public bool ReadsViews { get; } = Spec.Sources.Any(source => ViewHub.Is(source.Hub));
+
+    /// <summary>The live view that the stream writes, with its first sink; null if the stream is that of a sink or a spec.</summary>
+    public string? View => Spec.DefinedBy?.Name is { } name && Sinks is [{ Dataset: var table }, ..] && table == name ? name : null;
+
+    /// <summary>Whether an output may well replace earlier rows that only the table of its first sink knows.</summary>
+    public bool ChangesOnlyInTable =>
+        !Query.IsTotal && (Sinks is [UpsertSink, ..] || (Query.IsWindowed && Spec.Late.Allowed > TimeSpan.Zero));
 
     /// <summary>Whether all of its output may wait for the commit interval of datasets.</summary>
     public bool WritesOnlyDatasets => Sinks.Count > 0 && Sinks.All(sink => sink is DatasetSink or UpsertSink);

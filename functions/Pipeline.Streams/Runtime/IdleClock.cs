@@ -20,23 +20,28 @@ internal sealed class IdleClock(PartitionSession session, TimeProvider time)
     public bool IsDue => session.Stream.Query is { HasWaitingRows: true, IsWindowed: false } && session.State.Keys > 0
         && (_next.Arrival != session.State.LastArrival || Now >= _next.At);
 
+    /// <summary>Whether the clock is going to emit rows that wait, unless events arrive first.</summary>
+    public bool WillAdvance => session.Stream.Query is { HasWaitingRows: true, IsWindowed: false } && session.State.Keys > 0
+        && (_next.Arrival != session.State.LastArrival || _next.At != long.MaxValue);
+
     private long Now => Micros.Of(time.GetUtcNow());
 
-    /// <summary>The next watermark, given the input partitions, which must have read all their events; null if it stays.</summary>
-    public long? Advance(IEnumerable<PartitionState> inputs)
+    /// <summary>The next watermark; null if it stays.</summary>
+    /// <param name="clock">The clock of the source, all of whose events must have been read; null if there are none.</param>
+    /// <param name="latestRow">The time of the latest row that waits, if that may be after the latest event.</param>
+    public long? Advance(EventClock? clock, long? latestRow = null)
     {
         _next = (session.State.LastArrival, long.MaxValue);
         var (spec, history) = (session.Stream.Spec, session.Stream.Query.History!);
-        if (inputs.MaxBy(input => input.MaxEventTime) is not { MaxEventTime: { } latest, LastEnqueued: { } enqueued }) return null;
-        if (enqueued - latest > Micros.Of(s_maxSkew + spec.Watermark.Delay)) return null;
+        if (clock is not var (latest, enqueued, delay, _) || enqueued - latest > Micros.Of(s_maxSkew + delay)) return null;
 
-        var byClock = latest - Micros.Of(spec.Watermark.Delay) + Now - enqueued;
+        var byClock = latest - Micros.Of(delay) + Now - enqueued;
         var reach = history.Waits ? 0 : history.Tables.Max(table => table.Reach) + 1;
         var allowed = Micros.Of(spec.Late.Allowed);
-        var needed = latest + reach + allowed;
+        var needed = Math.Max(latest, latestRow ?? latest) + reach + allowed;
         if (byClock < needed)
         {
-            _next.At = Now + Math.Min(needed - byClock, (needed - latest + Micros.Of(spec.Watermark.Delay)) / StepsOfReach);
+            _next.At = Now + Math.Min(needed - byClock, (needed - latest + Micros.Of(delay)) / StepsOfReach);
             return byClock;
         }
 

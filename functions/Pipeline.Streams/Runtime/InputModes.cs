@@ -16,13 +16,30 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
 
     protected EventIntake Intake => intake;
 
-    public static InputMode Of(PartitionSession session, EventIntake intake) => session.Stream.Compiled switch
+    /// <summary>The end of the partition's log when the partition last found nothing to read; null if it never has.</summary>
+    public long? LogEnd { get; set; } = session.State.LogEnd;
+
+    /// <summary>The next event is not expected before this time, in microseconds since 1970.</summary>
+    public long Through { get; set; }
+
+    /// <summary>Which of the query's sources the events are of.</summary>
+    protected int Source { get; init; }
+
+    public static InputMode Of(PartitionSession session, EventIntake intake, int source) => session.Stream.Compiled switch
     {
-        { GathersEvents: true } => new ShuffledEvents(session, intake),
-        { IsShuffled: true } => new ShuffledPartials(session, intake),
-        { Query.IsWindowed: true } => new LocalWindows(session, intake),
-        _ => new LocalRows(session, intake),
+        { GathersEvents: true } => new ShuffledEvents(session, intake) { Source = source },
+        { IsShuffled: true } => new ShuffledPartials(session, intake) { Source = source },
+        { Query.IsWindowed: true } => new LocalWindows(session, intake) { Source = source },
+        _ => new LocalRows(session, intake) { Source = source },
     };
+
+    /// <summary>Of a partition that reads a view: what the rows that it has read are made from; otherwise null.</summary>
+    public WriterProgress? Upstream { get; set; }
+
+    /// <summary>What the partition has read.</summary>
+    public SenderProgress Read => Upstream is { } view
+        ? new(session.State.Commit + 1, view.Enqueued, view.Enqueued) { Sources = view.Positions }
+        : new(Math.Max(intake.LastSequence, LogEnd ?? -1), intake.LastEnqueued ?? 0, Math.Max(Through, intake.LastEnqueued ?? 0));
 
     /// <summary>Applies the query to the batch.</summary>
     public virtual async Task ApplyAsync(CancellationToken cancellationToken)
@@ -31,7 +48,7 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
             return;
         await session.Rows.ReserveAsync(intake.Batch.Count, cancellationToken);
         var mark = session.Task.Mark;
-        intake.Applied(await session.Task.ApplyAsync(intake.Batch, cancellationToken, session.Source));
+        intake.Applied(await session.Task.ApplyAsync(intake.Batch, cancellationToken, Source));
         if (session.RejectsNewKeys)
             intake.CountDropped(session.Task.RejectNewKeys(mark));
     }
@@ -60,6 +77,7 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
     {
         LastSequence = intake.LastSequence,
         LastEnqueued = intake.LastEnqueued,
+        LogEnd = LogEnd > intake.LastSequence ? LogEnd : null,
         MaxEventTime = intake.MaxEventTime,
         TimeUnit = intake.TimeUnit,
         KeySample = intake.KeySample,
@@ -89,7 +107,8 @@ internal sealed class LocalRows(PartitionSession session, EventIntake intake) : 
 
     public override async Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken)
     {
-        if (silence < Session.Spec.Watermark.Idle || !Session.IdleClock.IsDue || Session.IdleClock.Advance([Session.State]) is not { } time)
+        if (silence < Session.Spec.Watermark.Idle || !Session.IdleClock.IsDue
+            || Session.IdleClock.Advance(EventClock.Of(Session.State, Session.Spec)) is not { } time)
             return false;
         Intake.AdvanceTo(time);
         await Session.AddRowsAsync(time, OfEvents, cancellationToken);
@@ -165,7 +184,7 @@ internal class ShuffledPartials(PartitionSession session, EventIntake intake) : 
         for (var target = 0; target < targets; target++)
         {
             var part = parts.FirstOrDefault(p => p.Partition == target) ?? new ShufflePart(target, default, 0);
-            await Session.AddShuffleAsync(part, isBehind ? null : Intake.Watermark, idle, cancellationToken);
+            await Session.AddShuffleAsync(part, isBehind ? null : Intake.Watermark, idle, Read, cancellationToken);
         }
     }
 }

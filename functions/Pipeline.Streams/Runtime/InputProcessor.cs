@@ -36,19 +36,29 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
 
     private readonly CommitPace _pace = new(session, services.Time, services.Batches.Value);
 
-    private readonly CommitCycle? _cycle = CommitCycle.Of(session.Stream, services);
+    private readonly CommitCycle? _cycle = CommitCycle.Of(session, services);
     private long _bytes;
     private bool _hasUncommittedStep;
     private long? _identifiedAt;
     private RecordFingerprint? _lastRecord = session.State.LastRecord;
     private DateTimeOffset _arrivedAt = session.State.LastArrival;
 
-    private InputMode Mode => field ??= InputMode.Of(session, _intake);
+    private InputMode Mode => field ??= InputMode.Of(session, _intake, session.Source);
 
     private bool IsFull => _intake.Batch.Count >= MaxEventsAtOnce || _bytes >= MaxBytesAtOnce;
 
     private bool IsWaiting =>
-        !WaitsForCycle && (_intake.Batch.Count > 0 || ((Mode.EmitsAtOnce || _pace.IsBacklog) && _intake.IsDirty));
+        !WaitsForCycle && (_intake.Batch.Count > 0 || (CommitsEachStep && _intake.IsDirty));
+
+    private bool CommitsEachStep => Mode.EmitsAtOnce || _pace.IsBacklog || CommitsAtBarriers;
+
+    private bool CommitsAtBarriers => session.Pace.IsFollowed && !_pace.IsBacklog;
+
+    private bool IsStepDue => CommitsAtBarriers ? _pace.HasPassedBarrier : _pace.IsStepDue;
+
+    // Readers of the view wait for the watermark of a partition that has not said that it is idle.
+    private bool MustPublishIdleness => session.Changelog is not null && session.Pace.IsFollowed && !session.State.Idle
+        && (_intake.LastEnqueued is null || services.Time.GetUtcNow() - session.State.LastArrival >= _stream.Spec.Watermark.Idle);
 
     // Only events that the engine has not seen can wait: a tick may save the engine's rows.
     private bool WaitsForCycle => !_hasUncommittedStep && !_pace.IsBacklog && _cycle?.Buffers(_intake.Uncommitted) == true;
@@ -72,8 +82,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         if (!_intake.IsDirty)
             return;
         var endsWindow = Mode.EndsWindow(services.Time.GetUtcNow(), _pace.IsStretched);
-        if (session.State.Commit == 0 || (!_pace.IsBacklog && ((_pace.IsStepDue && !WaitsForCycle) || endsWindow)))
-            await StepAsync(mustCommit: endsWindow && Mode.EmitsAtOnce, cancellationToken);
+        if (session.State.Commit == 0 || (!_pace.IsBacklog && ((IsStepDue && !WaitsForCycle) || endsWindow)))
+            await StepAsync(mustCommit: CommitsAtBarriers || (endsWindow && Mode.EmitsAtOnce), cancellationToken);
         if (IsWaiting)
             worker.FlushLater();
     }
@@ -81,15 +91,15 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     /// <summary>Reads all that the log has beyond the state.</summary>
     public Task CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(long.MaxValue, cancellationToken);
 
-    /// <summary>Processes the events that still wait for the query, unless more are expected.</summary>
+    /// <inheritdoc/>
     public Task FlushAsync(CancellationToken cancellationToken)
     {
-        if (IsWaiting && _pace.ExpectsMore(_intake.Uncommitted))
+        if (IsWaiting && (CommitsAtBarriers ? !IsStepDue : _pace.ExpectsMore(_intake.Uncommitted)))
         {
             worker.FlushLater();
             return Task.CompletedTask;
         }
-        return IsWaiting ? StepAsync(mustCommit: Mode.EmitsAtOnce || _pace.IsBacklog, cancellationToken) : Task.CompletedTask;
+        return IsWaiting ? StepAsync(mustCommit: CommitsEachStep, cancellationToken) : Task.CompletedTask;
     }
 
     /// <inheritdoc/>
@@ -98,16 +108,17 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         await session.FollowReferencesAsync(cancellationToken);
         var wasOwing = session.Totals.IsOwing;
         var endsCycle = _cycle?.HasEnded == true;
-        if (_intake.IsDirty && WaitsForCycle && !endsCycle && !wasOwing && !isBehind)
+        var waitsForLatency = CommitsAtBarriers && !IsStepDue && _stream.Spec.Latency is not null;
+        if (_intake.IsDirty && ((WaitsForCycle && !endsCycle) || waitsForLatency) && !wasOwing && !isBehind)
             return;
         // The commit after the last events is empty. It has the shuffle commit what it holds.
         var followsUp = endsCycle && session.ExpectsNextCycle;
         if (_intake.IsDirty && WaitsForCycle && endsCycle)
-            session.EndCycle();
+            EndCycle(Barriers.Last(Micros.Of(services.Time.GetUtcNow()), _cycle!.Length));
         if (_intake.IsDirty || wasOwing || followsUp)
             await StepAsync(mustCommit: true, cancellationToken);
         var still = services.Time.GetUtcNow() - session.State.LastArrival;
-        if (still < _stream.Spec.Watermark.Idle && !isFirst && !isBehind)
+        if (still < _stream.Spec.Watermark.Idle && !isFirst && !isBehind && !MustPublishIdleness && !LacksProgress)
             return;
         // Otherwise that step would have used up the turn in which keys expire, at every tick.
         if (wasOwing && !session.Totals.IsOwing && _stream.Spec.State.Ttl is not null)
@@ -115,24 +126,57 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         // Events that wait in the log come before any passing of time.
         var hasNoEvents = (!isFirst && !isBehind && await IsAtEndAsync(cancellationToken))
             || await CatchUpAsync(MaxEventsInCall, cancellationToken) == CatchUp.Nothing;
-        if (hasNoEvents && await Mode.IdleAsync(still, cancellationToken))
-            await CommitIntakeAsync(idle: true, cancellationToken);
+        if (hasNoEvents)
+            await IdleAsync(still, cancellationToken);
     }
 
     /// <inheritdoc/>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
         await CommitAllAsync(cancellationToken);
-        if (await Mode.IdleAsync(services.Time.GetUtcNow() - session.State.LastArrival, cancellationToken))
-            await CommitIntakeAsync(idle: true, cancellationToken);
+        await IdleAsync(services.Time.GetUtcNow() - session.State.LastArrival, cancellationToken);
     }
 
     /// <inheritdoc/>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
         await CommitAllAsync(cancellationToken);
-        if (await Mode.FinishAsync(cancellationToken))
+        if (await Mode.FinishAsync(cancellationToken) || (session.Changelog is not null && session.Pace.IsFollowed && !session.State.Idle))
             await CommitIntakeAsync(idle: true, cancellationToken);
+    }
+
+    private bool LacksProgress => session.Changelog?.LacksProgress == true;
+
+    private async Task IdleAsync(TimeSpan silence, CancellationToken cancellationToken)
+    {
+        if (await Mode.IdleAsync(silence, cancellationToken) || MustPublishIdleness)
+            await CommitIntakeAsync(idle: true, cancellationToken);
+        else if (LacksProgress)
+            await CommitIntakeAsync(session.State.Idle, cancellationToken);
+    }
+
+    private void EndCycle(long barrier)
+    {
+        session.EndCycle();
+        if (session.Pace.IsFollowed) Mode.Through = barrier;
+    }
+
+    // The last barrier that some events pass; null for none.
+    private long? BarrierIn(IReadOnlyList<StreamEvent> events)
+    {
+        if (!CommitsAtBarriers || events.Count == 0) return null;
+        var first = _intake is { IsDirty: true, LastEnqueued: { } uncommitted } ? uncommitted : events[0].Enqueued;
+        var interval = Barriers.Stretch(WaitsForCycle ? _cycle!.Length : _pace.BarrierInterval, first, services.Time.GetUtcNow());
+        return Barriers.Last(events[^1].Enqueued, interval) is var barrier && first < barrier ? barrier : null;
+    }
+
+    private async Task CommitBeforeAsync(long barrier, CancellationToken cancellationToken)
+    {
+        if (!_intake.IsDirty || _intake.LastEnqueued >= barrier) return;
+        Mode.Through = barrier;
+        if (WaitsForCycle) EndCycle(barrier);
+        await StepAsync(mustCommit: true, cancellationToken);
+        session.EnsureRoom();
     }
 
     private async Task CommitAllAsync(CancellationToken cancellationToken)
@@ -157,9 +201,16 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         _arrivedAt = services.Time.GetUtcNow();
         _pace.Took(isBacklog);
         _cycle?.Arrived();
+        await session.RefreshPaceAsync(hasEvents: true, cancellationToken);
+        var barrier = BarrierIn(events);
         for (var i = 0; i < events.Count; i++)
         {
             var one = events[i];
+            if (one.Enqueued >= barrier)
+            {
+                await CommitBeforeAsync(barrier.Value, cancellationToken);
+                barrier = null;
+            }
             _intake.Take(one);
             _bytes += one.Body.Length;
             if (!IsFull)
@@ -183,6 +234,9 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         }
         if (session.OldestToClose() is { } oldest)
             _intake.CloseTo(oldest);
+        // The barriers pace the totals of a followed view.
+        if (mustCommit && CommitsAtBarriers)
+            session.Totals.Hurry();
         await Mode.EmitAsync(cancellationToken);
         await AddLateAsync(cancellationToken);
         if (_intake.Poison.Count > 0)
@@ -210,11 +264,23 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
             LastArrival = idle ? session.State.LastArrival : _arrivedAt,
             Idle = idle,
         };
+        if (session.Changelog is not null)
+            position = position with { Progress = ProgressOf(position) };
         _intake.Clear();
         _pace.Committed();
         _cycle?.Committed();
         _hasUncommittedStep = false;
         return session.CommitAsync(position, cancellationToken);
+    }
+
+    private WriterProgress ProgressOf(PartitionState next)
+    {
+        var time = new TimeProgress(next.Watermark, next.Idle, _stream.Spec.Watermark.Idle)
+        {
+            PassesLateEvents = true,
+            Clock = EventClock.Of(next, session.Spec),
+        };
+        return new WriterProgress([SourcePosition.Of(_stream, session.Place.Partition, Mode.Read.Position)], Mode.Read.Enqueued, time);
     }
 
     private async Task AddLateAsync(CancellationToken cancellationToken)
@@ -247,7 +313,11 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     private async Task<CatchUp> CatchUpAsync(long maxEvents, CancellationToken cancellationToken)
     {
         var range = await RangeAsync(comparesRecord: false, cancellationToken);
-        return range.Last > _intake.LastSequence ? await CatchUpAsync(range, range.Last, maxEvents, cancellationToken) : CatchUp.Nothing;
+        var outcome = range.Last > _intake.LastSequence
+            ? await CatchUpAsync(range, range.Last, maxEvents, cancellationToken) : CatchUp.Nothing;
+        if (outcome == CatchUp.Nothing)
+            Mode.LogEnd = range.Last;
+        return outcome;
     }
 
     private async Task<CatchUp> CatchUpAsync(LogRange range, long last, long maxEvents, CancellationToken cancellationToken)

@@ -19,6 +19,8 @@ internal sealed class Outbox(
     private const int MostWindows = 5_000;
     private const long MostBytes = 64 << 20;
 
+    private static readonly TimeSpan s_upsertInterval = TimeSpan.FromSeconds(1);
+
     private readonly IReadOnlyList<ColumnSchema> _eventColumns =
         [.. EventDecoder.SchemaOf(stream.Spec).Select(c => c.ToColumn()), new(EventBatch.EnqueuedTimeColumn, "TIMESTAMP"), new(EventBatch.SequenceNumberColumn, "BIGINT")];
 
@@ -34,6 +36,10 @@ internal sealed class Outbox(
 
     // A replay begins with what the first seconds give, so that old results go when there are new ones.
     private readonly Dictionary<SinkReceiver, long> _gatheredAt = [];
+    private long? _upsertedAt;
+
+    // False while a table may have an output of which the outbox does not know that: after a restart, and after a failure.
+    private bool _knowsTables = state.Outbox.Count == 0;
 
     /// <summary>What the sinks could not do with the output.</summary>
     public SinkReport Report { get; } = new(stream, state.Alarms, services.Time);
@@ -44,6 +50,11 @@ internal sealed class Outbox(
     /// <summary>Whether some output stays here until there is more.</summary>
     public bool Gathers => _receivers.Any(r => r.Sink.Gathers > TimeSpan.Zero);
 
+    /// <summary>
+    /// Whether running totals are emitted more often than their tables commit. A table then takes only the last of the outputs that wait.
+    /// </summary>
+    public bool MergesTotals { get; set; }
+
     /// <summary>Whether the first commit of the generation must reach the sinks even if it has no output.</summary>
     public bool Begins => replay is not null && Gathers;
 
@@ -53,6 +64,13 @@ internal sealed class Outbox(
     /// <summary>Adds the output of a commit.</summary>
     public void Add(IEnumerable<OutboxEntry> committed) => _unsent.AddRange(committed);
 
+    /// <summary>Has the table of a view take the unsent results at once: they were not published, and now the view has a reader.</summary>
+    public void AwaitAll()
+    {
+        for (var i = 0; i < _unsent.Count; i++)
+            _unsent[i] = _unsent[i] with { IsAwaited = _unsent[i].Kind == OutboxKind.Results };
+    }
+
     /// <summary>Sends what is unsent, oldest first. After a failure, the next call goes on with what failed.</summary>
     /// <param name="fence">Tells whether this host still owns the partition.</param>
     /// <param name="isLast">Whether sinks that gather are to take what there is.</param>
@@ -61,6 +79,48 @@ internal sealed class Outbox(
     public async Task PublishAsync(IStreamFence fence, bool isLast, CancellationToken cancellationToken)
     {
         if (_unsent.Count == 0) return;
+        var knewTables = _knowsTables;
+        _knowsTables = false;
+        if (MergesTotals)
+        {
+            await SendAtOnceAsync(fence, upserts: false, cancellationToken);
+            if (knewTables) MergeTotals();
+        }
+
+        if (!MergesTotals || !knewTables || isLast || _unsent.Exists(e => e.IsAwaited)
+            || _upsertedAt is not { } last || services.Time.GetElapsedTime(last) >= s_upsertInterval)
+        {
+            await SendAtOnceAsync(fence, upserts: true, cancellationToken);
+            _upsertedAt = services.Time.GetTimestamp();
+        }
+
+        foreach (var receiver in _receivers.Where(r => r.Sink.Gathers > TimeSpan.Zero))
+            await GatherAsync(receiver, fence, isLast, cancellationToken);
+        _unsent.Where(IsDone).ToList().ForEach(Sent);
+        _knowsTables = true;
+    }
+
+    // An output that only tables still wait for gives way to the next, which then replaces what that output would have replaced.
+    private void MergeTotals()
+    {
+        var results = _unsent.FindAll(e => e.Kind == OutboxKind.Results);
+        if (results is not [.., { Blob: not null, IsPart: false } earlier, { Blob: not null, IsPart: false } later]
+            || !(earlier.Taken ?? []).Order().SequenceEqual((later.Taken ?? []).Order())
+            || !_receivers.All(r => r.Kind != OutboxKind.Results || later.IsTakenBy(r.Index) || r.Sink is DatasetSink or UpsertSink))
+            return;
+        _unsent[_unsent.IndexOf(later)] = later with
+        {
+            Base = earlier.Base is { } replaced
+                ? replaced with { RepeatsAll = replaced.RepeatsAll || later.Base?.RepeatsAll == true } : null,
+            Since = earlier.Since ?? earlier.Commit,
+            IsAwaited = earlier.IsAwaited || later.IsAwaited,
+            EndsCycle = earlier.EndsCycle || later.EndsCycle,
+        };
+        Sent(earlier);
+    }
+
+    private async Task SendAtOnceAsync(IStreamFence fence, bool upserts, CancellationToken cancellationToken)
+    {
         foreach (var commit in _unsent.ToLookup(e => e.Commit))
         {
             // A commit has one message for each partition of the shuffle; they are sent in parallel.
@@ -71,11 +131,8 @@ internal sealed class Outbox(
                 messages.ForEach(Sent);
             }
             foreach (var entry in commit.Where(e => e.Kind != OutboxKind.Shuffle))
-                await PublishAsync(entry, fence, cancellationToken);
+                await PublishAsync(entry, fence, upserts, cancellationToken);
         }
-        foreach (var receiver in _receivers.Where(r => r.Sink.Gathers > TimeSpan.Zero))
-            await GatherAsync(receiver, fence, isLast, cancellationToken);
-        _unsent.Where(IsDone).ToList().ForEach(Sent);
     }
 
     /// <summary>Tells the sinks that a new generation begins. Those that gather learn it with its first output.</summary>
@@ -91,7 +148,7 @@ internal sealed class Outbox(
         }
     }
 
-    private async Task PublishAsync(OutboxEntry entry, IStreamFence fence, CancellationToken cancellationToken)
+    private async Task PublishAsync(OutboxEntry entry, IStreamFence fence, bool upserts, CancellationToken cancellationToken)
     {
         if (entry.Kind == OutboxKind.Poison)
         {
@@ -102,6 +159,7 @@ internal sealed class Outbox(
 
         foreach (var receiver in _receivers.Where(r => r.Sink.Gathers == TimeSpan.Zero && r.Kind == entry.Kind && !entry.IsTakenBy(r.Index)))
         {
+            if (!upserts && receiver.Sink is UpsertSink) continue;
             if (entry.Blob is not null)
             {
                 using var scratch = ScratchFor([entry], receiver);
@@ -132,7 +190,7 @@ internal sealed class Outbox(
 
     private bool IsDue(SinkReceiver receiver, List<OutboxEntry> waiting)
     {
-        if (waiting.Exists(e => e.EndsCycle)) return true;
+        if (waiting.Exists(e => e.EndsCycle || e.IsAwaited)) return true;
         if (!_gatheredAt.TryGetValue(receiver, out var last))
         {
             if (replay is null || waiting[0].Commit > 1) return true;
@@ -203,7 +261,7 @@ internal sealed class Outbox(
     private async Task SendAsync(OutboxEntry entry, CancellationToken cancellationToken)
     {
         var message = new ShuffleMessage(place.Stream, place.Generation, place.Partition, entry.Commit, entry.Watermark, entry.Idle, null, default);
-        message = message with { EndsCycle = entry.EndsCycle };
+        message = message with { EndsCycle = entry.EndsCycle, Progress = entry.Progress };
         if (entry.IsHandedOver)
         {
             message = message with { Reference = entry.Blob!.Path };

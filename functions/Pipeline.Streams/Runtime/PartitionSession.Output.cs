@@ -49,22 +49,26 @@ internal sealed partial class PartitionSession
         if (file is not null)
         {
             var inline = kind == OutboxKind.Results ? _services.States.HeldResults : MaxInlineBytes;
-            // Results that wait for others would be written again with each commit.
-            if (kind == OutboxKind.Results && _outbox.Gathers && !_endsCycle)
-                inline = 0;
+            // Results that wait for others would be written again with each commit. A followed view saves the request while they are few.
+            if (kind == OutboxKind.Results && _outbox.Gathers && !_endsCycle && !_outbox.MergesTotals)
+                inline = Pace.IsFollowed ? inline - _outbox.Unsent.Sum(entry => entry.Blob?.InlineBytes ?? 0) : 0;
             var name = $"{commit:D12}-{kind.ToString().ToLowerInvariant()}";
             blob = await _services.States.PutAsync(Place, name, file, inline, cancellationToken);
             _outbox.Keep(blob, file);
         }
         _output.Add(describe(new OutboxEntry(kind, commit, blob, rows)));
+        if (Changelog is not null && kind == OutboxKind.Results && file is not null)
+            await Changelog.AddAsync(_output[^1], file, cancellationToken);
     }
 
     /// <summary>Adds a message for a partition of the shuffle to the next commit.</summary>
     /// <param name="part">Its target and its rows, if any.</param>
     /// <param name="watermark">The sender's watermark.</param>
     /// <param name="idle">Whether the sender is idle.</param>
+    /// <param name="read">What the sender has read.</param>
     /// <param name="cancellationToken">Cancels the work.</param>
-    public async Task AddShuffleAsync(ShufflePart part, long? watermark, bool idle, CancellationToken cancellationToken)
+    public async Task AddShuffleAsync(
+        ShufflePart part, long? watermark, bool idle, SenderProgress read, CancellationToken cancellationToken)
     {
         var (commit, isLarge) = (State.Commit + 1, part.Parquet.Length > ShuffleMessage.MaxInlineBytes);
         await using var content = BinaryData.FromBytes(part.Parquet).ToStream();
@@ -77,6 +81,7 @@ internal sealed partial class PartitionSession
             Watermark = watermark,
             Idle = idle,
             IsHandedOver = isLarge,
+            Progress = Stream.Compiled is { View: null, ReadsViews: false } ? null : read,
         });
     }
 

@@ -41,6 +41,7 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         _outbox = new Outbox(stream, place, services, folder, state, StreamReplay.Of(stream.Definition, replayedSince));
         _totals = new TotalsOutput(this, services.States, services.Time);
         Scorer = new PartitionScorer(stream.Compiled.Scorer, folder, state.Drift);
+        Changelog = stream.Compiled.View is not null && place.Stage == stream.LastStage ? new ChangelogWriter(this, services) : null;
     }
 
     /// <summary>The stream, at one version of its definition.</summary>
@@ -76,6 +77,15 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
     public PartitionScorer Scorer { get; }
 
     public IdleClock IdleClock { get; }
+
+    /// <summary>Publishes the checkpoints; null unless the partition emits the rows of a live view.</summary>
+    public ChangelogWriter? Changelog { get; }
+
+    /// <summary>Who waits for the stream's results.</summary>
+    public ViewPace Pace { get; private set; } = ViewPace.Unfollowed;
+
+    /// <summary>Of a followed view: the time between its barriers, which is longer if its totals take long to emit.</summary>
+    public TimeSpan BarrierInterval => Barriers.AtLeast(Totals.Interval) is var paced && paced > Pace.Interval ? paced : Pace.Interval;
 
     /// <summary>For temporary files.</summary>
     public TaskFolder Folder { get; }
@@ -135,6 +145,20 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
             Totals.Owe();
     }
 
+    /// <summary>Brings <see cref="Pace"/> up to date.</summary>
+    /// <param name="hasEvents">Whether the partition has work.</param>
+    /// <param name="cancellationToken">Cancels the reads.</param>
+    public async ValueTask RefreshPaceAsync(bool hasEvents, CancellationToken cancellationToken)
+    {
+        var before = Pace;
+        Pace = await _services.Followers.PaceOfAsync(Stream, hasEvents, cancellationToken);
+        // The parts of a large result cannot be merged, so its table would commit each of them.
+        var isHurried = Pace.IsUrgent && State.Results is not [.., { IsPart: true }];
+        Totals.Latency = isHurried ? Pace.Interval : null;
+        _outbox.MergesTotals = isHurried && Stream.Query.IsTotal;
+        if (Pace.IsFollowed && !before.IsFollowed && Changelog is not null) _outbox.AwaitAll();
+    }
+
     /// <summary>Has a maintained result follow what changes without an event: reference tables and the clock.</summary>
     public Task FollowReferencesAsync(CancellationToken cancellationToken) => _totals.FollowAsync(cancellationToken);
 
@@ -186,7 +210,8 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         var hasSentAll = State.Outbox.Count > 0 && _outbox.Unsent.Count == 0 && !ExpectsNextCycle;
         var hasOtherAlarms = State.Alarms.Any(a => a.Kind is StreamAlarm.Failing or StreamAlarm.OutOfMemory) || HubAlarm is null == State.Alarms.Any(a => a.Kind == StreamAlarm.OtherHub);
         // The commit's number stays, as the shuffle expects a message for each.
-        if (hasSentAll || hasOtherAlarms || Rows.HasCompacted || (_abandoned.Count > 0 && State.Commit > 0))
+        var hasSwept = Changelog is not null && await Changelog.SweepAsync(cancellationToken);
+        if (hasSentAll || hasOtherAlarms || hasSwept || Rows.HasCompacted || (_abandoned.Count > 0 && State.Commit > 0))
             await SaveAsync(State, cancellationToken);
         await DeleteGarbageAsync(0, cancellationToken);
     }
@@ -219,7 +244,9 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         ExpectsNextCycle &= !isLast;
         try
         {
+            var isAwaited = _outbox.Unsent.Any(entry => entry.IsAwaited);
             await _outbox.PublishAsync(this, isLast, cancellationToken);
+            if (isAwaited) Changelog?.Notify();
             _sinkAlarm = null;
         }
         catch (SinkFailedException e) when (!cancellationToken.IsCancellationRequested)
@@ -274,7 +301,8 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         position = await Rows.WriteAsync(State, position, cancellationToken);
         if (position.Commit > State.Commit)
             (ExpectsNextCycle, _endsCycle) = (_endsCycle, _endsCycle && Totals.IsOwing);
-        var output = _output.ConvertAll(entry => entry with { EndsCycle = ExpectsNextCycle });
+        var isAwaited = Pace.IsUrgent && Changelog?.NeedsTable == true && !Stream.Compiled.ChangesOnlyInTable;
+        var output = _output.ConvertAll(entry => entry with { EndsCycle = ExpectsNextCycle, IsAwaited = isAwaited });
         var fullAt = IsFull || position.Keys > Stream.Spec.State.MaxKeys ? now : State.FullAt;
         var results = _output.FindAll(e => e is { Kind: OutboxKind.Results, Blob: not null }).ConvertAll(e =>
             new KeptResult(position.Commit, e.Blob!, e.Rows, e.Windows, now)
@@ -298,15 +326,31 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
             .OfType<StreamAlarm>().Concat(_outbox.Report.Alarms);
         next = next with { Alarms = [.. PartitionAlarms.Of(Place, Stream.Spec.State, State, next), .. raised] };
         next = PartitionAlarms.NoteEnded(State, next, now);
-        _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
+        next = await WriteAsync(next, results.Count, cancellationToken);
         _garbage.AddRange(State.Files().Except(next.Files()).Concat(_abandoned));
         (State, _abandoned) = (next, []);
+        Changelog?.Committed();
         Rows.Committed(State);
         _outbox.Add(output);
         _output.Clear();
         await PublishAsync(cancellationToken);
         await PackResultsAsync(cancellationToken);
         await DeleteGarbageAsync(GarbageAtOnce, cancellationToken);
+    }
+
+    private async Task<PartitionState> WriteAsync(PartitionState next, int results, CancellationToken cancellationToken)
+    {
+        if (Changelog is not null) next = next with { Changelog = await Changelog.AppendAsync(next, results, cancellationToken) };
+        try
+        {
+            _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
+            return next;
+        }
+        catch (StreamFencedException) when (Changelog is not null)
+        {
+            await Changelog.DiscardAsync(cancellationToken);
+            throw;
+        }
     }
 
     // Results that are kept for reading, once they are many. The next commit refers to the file.

@@ -25,6 +25,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     private Loaded? _loaded;
     private Command _command;
     private Task? _flush;
+    private int _isWoken;
     private long _failedAt;
     private long? _tickedAt;
 
@@ -187,11 +188,28 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         await _loop.PostAsync(() =>
         {
             _flush = null;
-            // After a failure the tick must read the missing events, and a flush that succeeded would hide that from it.
-            return Behind is not null ? Task.CompletedTask
-                : RunAsync(Command.Continue, loaded => ((InputProcessor)loaded.Processor).FlushAsync(default), default);
+            return FlushAsync();
         }, CancellationToken.None);
     });
+
+    /// <summary>Has the partition read a view that has just published, if somebody waits for the result. Otherwise its tick does.</summary>
+    public void Wake()
+    {
+        if (_loaded is not { Session.Pace.IsUrgent: true } || Interlocked.Exchange(ref _isWoken, 1) == 1)
+            return;
+        using (ExecutionContext.SuppressFlow())
+        {
+            _ = Task.Run(() => BestEffortAsync(() => _loop.PostAsync(() =>
+            {
+                Volatile.Write(ref _isWoken, 0);
+                return FlushAsync();
+            }, CancellationToken.None)));
+        }
+    }
+
+    // After a failure the tick must read the missing events, and a flush that succeeded would hide that from it.
+    private Task FlushAsync() => Behind is not null || !IsOwner || !IsLoaded ? Task.CompletedTask
+        : RunAsync(Command.Continue, loaded => loaded.Processor.FlushAsync(default), default);
 
     /// <summary>For the processor: has a backlog read in the background.</summary>
     public void CatchUpLater()
@@ -258,6 +276,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         {
             services.Memory.EnsureFits(stream);
             var loaded = _loaded ??= await LoadAsync(cancellationToken);
+            await loaded.Session.RefreshPaceAsync(hasEvents: false, cancellationToken);
             await loaded.Session.PublishAsync(cancellationToken);
             await work(loaded);
             if (IsCatchingUp) Follower?.Dispose();
@@ -320,7 +339,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         {
             StreamStage.Input when ViewHub.Is(session.Spec.Hub) => new ViewProcessor(session, services, this),
             StreamStage.Input => new InputProcessor(session, services, this),
-            _ => new ShuffleProcessor(session, services),
+            _ => new ShuffleProcessor(session, services, this),
         };
         return new Loaded(session, processor, session.State.Commit);
     }
@@ -372,8 +391,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
 
     private sealed record Loaded(PartitionSession Session, IPartitionProcessor Processor, long FirstCommit)
     {
-        // Nothing but its ticks tells a partition that a view has changed.
-        public bool IsUnused => Processor is not ViewProcessor
+        // Only a partition in memory follows a view, or holds messages for a barrier.
+        public bool IsUnused => Processor is not ViewProcessor && !Session.Pace.IsFollowed
             && Session is { State.Keys: 0, IsSending: false } && Session.State.Commit == FirstCommit;
     }
 }
@@ -387,6 +406,9 @@ internal interface IPartitionProcessor
     /// <param name="cancellationToken">Cancels the work.</param>
     Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken);
 
+    /// <summary>Processes what waits for the query, unless more is expected first.</summary>
+    Task FlushAsync(CancellationToken cancellationToken);
+
     /// <summary>Processes what the hub has, and emits what is due then, however recent the last output is.</summary>
     Task DrainAsync(CancellationToken cancellationToken);
 
@@ -399,7 +421,8 @@ internal sealed record WorkerServices(
     DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log,
     IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger, PseudonymKeys Keys, StateCompactor Compactor,
     BacklogSlots Backlogs, BatchInterval Batches, StreamOptions Options, DatasetSinkServices Datasets, MemoryBudget Memory,
-    SenderTasks Senders, Changelog Changelog, ViewWatermarks Watermarks);
+    SenderTasks Senders, Changelog Changelog, ChangelogStore Changelogs, ChangeSignals Signals, ViewFollowers Followers, ViewHeads Heads,
+    ViewRouter Router);
 
 /// <summary>Parameters of the runtime that are not settings.</summary>
 internal sealed record StreamOptions

@@ -64,6 +64,17 @@ internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices ser
         _workers.TryRemove(KeyValuePair.Create(worker.Place, worker));
     }
 
+    /// <summary>Wakes the workers that read a view.</summary>
+    public void WakeReadersOf(string view)
+    {
+        var hub = ViewHub.NameOf(view);
+        foreach (var (place, worker) in _workers)
+        {
+            var spec = worker.Stream.Spec;
+            if (place.Stage == StreamStage.Input && (spec.Hub == hub || spec.Joins.Any(joined => joined.Events.Hub == hub))) worker.Wake();
+        }
+    }
+
     /// <summary>Frees the memory of the least recently used workers, if there are too many.</summary>
     public async Task TrimAsync()
     {

@@ -20,6 +20,7 @@ internal sealed record ShuffleMessage(
     public const int MaxInlineBytes = 700 * 1024;
 
     private const byte Version = 1;
+    private const byte VersionWithProgress = 2;
     private const byte IdleSender = 1;
     private const byte EndOfCycle = 2;
     private const int FixedBytes = 1 + 4 + 4 + 8 + 8 + 1;
@@ -30,13 +31,17 @@ internal sealed record ShuffleMessage(
     /// <summary>Whether its commit has ended a <see cref="CommitCycle"/>.</summary>
     public bool EndsCycle { get; init; }
 
+    /// <inheritdoc cref="OutboxEntry.Progress"/>
+    public SenderProgress? Progress { get; init; }
+
     /// <summary>The message as bytes.</summary>
     public byte[] Encode()
     {
         var (stream, reference) = (Encoding.UTF8.GetBytes(Stream), Encoding.UTF8.GetBytes(Reference ?? ""));
-        var bytes = new byte[FixedBytes + 4 + stream.Length + reference.Length + Rows.Length];
+        var progress = Progress?.Encode() ?? [];
+        var bytes = new byte[FixedBytes + 4 + stream.Length + reference.Length + Rows.Length + progress.Length];
         var at = bytes.AsSpan();
-        at[0] = Version;
+        at[0] = Progress is null ? Version : VersionWithProgress;
         BinaryPrimitives.WriteInt32LittleEndian(at[1..], Generation);
         BinaryPrimitives.WriteInt32LittleEndian(at[5..], Source);
         BinaryPrimitives.WriteInt64LittleEndian(at[9..], Commit);
@@ -48,6 +53,7 @@ internal sealed record ShuffleMessage(
         stream.CopyTo(at[30..]);
         reference.CopyTo(at[(30 + stream.Length)..]);
         Rows.Span.CopyTo(at[(30 + stream.Length + reference.Length)..]);
+        progress.CopyTo(at[^progress.Length..]);
         return bytes;
     }
 
@@ -68,10 +74,11 @@ internal sealed record ShuffleMessage(
     public static ShuffleMessage? Decode(StreamEvent received)
     {
         var at = received.Body.Span;
-        if (at.Length < FixedBytes + 4 || at[0] != Version)
+        if (at.Length < FixedBytes + 4 || at[0] is not (Version or VersionWithProgress))
             return null;
         int stream = BinaryPrimitives.ReadUInt16LittleEndian(at[26..]), reference = BinaryPrimitives.ReadUInt16LittleEndian(at[28..]);
-        if (at.Length < 30 + stream + reference)
+        var (progress, trailer) = (at[0] == VersionWithProgress ? SenderProgress.Decode(at) : null).GetValueOrDefault();
+        if (at.Length < 30 + stream + reference + trailer || (at[0] == VersionWithProgress && progress is null))
             return null;
         var watermark = BinaryPrimitives.ReadInt64LittleEndian(at[17..]);
         return new ShuffleMessage(
@@ -82,10 +89,11 @@ internal sealed record ShuffleMessage(
             watermark == long.MinValue ? null : watermark,
             at[25] == IdleSender,
             reference == 0 ? null : Encoding.UTF8.GetString(at.Slice(30 + stream, reference)),
-            received.Body[(30 + stream + reference)..])
+            received.Body[(30 + stream + reference)..^trailer])
         {
             SequenceNumber = received.SequenceNumber,
             EndsCycle = at[25] == EndOfCycle,
+            Progress = progress,
         };
     }
 }

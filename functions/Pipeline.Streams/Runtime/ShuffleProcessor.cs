@@ -5,7 +5,8 @@ namespace Pipeline.Streams;
 /// <summary>Processes a partition of the shuffle: merges the partial rows of a stream's groups and closes their windows.</summary>
 /// <param name="session">The partition's state.</param>
 /// <param name="services">What all workers share.</param>
-internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices services) : IPartitionProcessor
+/// <param name="worker">Runs its commands.</param>
+internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices services, PartitionWorker worker) : IPartitionProcessor
 {
     // Who is silent for longer, in event time, may be gone for good.
     private static readonly TimeSpan Kept = TimeSpan.FromHours(1);
@@ -23,8 +24,9 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
 
     private readonly List<PoisonEvent> _poison = [];
     private readonly HeldMessages _held = new(services.Time);
+    private readonly BarrierAligner _aligner = new(session, services);
     private readonly long _firstCommit = session.State.Commit;
-    private int? _senders;
+    private IReadOnlyList<int>? _senders;
     private long _uncommittedBytes;
     private StreamCounters _counters = session.State.Counters;
     private DateTimeOffset? _wokeAt = session.State.WokeAt;
@@ -33,15 +35,41 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// log first.</summary>
     public async Task ProcessAsync(IReadOnlyList<ShuffleMessage> messages, bool isBehind, CancellationToken cancellationToken)
     {
-        // A session that has not committed may be unloaded.
-        if (!isBehind && session.State.Commit > _firstCommit && _held.TryHold(messages, _sources))
+        await session.RefreshPaceAsync(hasEvents: true, cancellationToken);
+        if (session.Pace.IsFollowed && !isBehind)
+        {
+            _aligner.Hold([.. _held.Take(), .. messages]);
+            await FlushAsync(cancellationToken);
             return;
-        messages = [.. _held.Take(), .. messages];
-        if (messages.Any(message => message.EndsCycle))
+        }
+
+        // A session that has not committed may be unloaded.
+        if (!isBehind && session.State.Commit > _firstCommit && _aligner.FirstHeld is null && _held.TryHold(messages, _sources))
+            return;
+        await CommitMessagesAsync([.. _aligner.TakeAll(), .. _held.Take(), .. messages], isBehind, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        var (messages, areAligned) = await _aligner.TakeAsync(_sources, cancellationToken);
+        // The barriers pace the totals.
+        if (areAligned && messages.Count > 0)
+            session.Totals.Hurry();
+        await CommitMessagesAsync(messages, isBehind: false, cancellationToken);
+        if (_aligner.FirstHeld is not null)
+            worker.FlushLater();
+    }
+
+    private async Task CommitMessagesAsync(List<ShuffleMessage> messages, bool isBehind, CancellationToken cancellationToken)
+    {
+        if (messages.Count == 0)
+            return;
+        if (messages.Exists(message => message.EndsCycle))
             session.EndCycle();
         await CountSendersAsync(cancellationToken);
         if (LastBeforeGap(messages, isBehind) is { } known)
-            await CatchUpAsync(known + 1, messages[0].SequenceNumber - 1, cancellationToken);
+            await CatchUpAsync(known + 1, messages[^1].SequenceNumber, cancellationToken);
         await TakeAsync(messages, cancellationToken);
     }
 
@@ -50,9 +78,11 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     {
         if (_held.AreDue)
             await ProcessAsync([], isBehind, cancellationToken);
+        await FlushAsync(cancellationToken);
         await CountSendersAsync(cancellationToken);
         // A stream that was failing when this host started may have missed messages that were delivered. Those of expected senders may be on their way.
-        if (isBehind || (isFirst && session.State.Alarms.Count > 0) || HasWaitedEnough)
+        // The last owner of a followed view may have held messages.
+        if (isBehind || (isFirst && (session.State.Alarms.Count > 0 || session.Pace.IsFollowed)) || HasWaitedEnough)
             await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
         // A host that has just started reads what waits in the hubs first.
         if (!isFirst && HasWaitedEnough)
@@ -64,6 +94,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         if (session.Totals.IsOwing && TotalsTime() is { } now && await session.CloseWindowsAsync(now, now, Settled(now), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         if (HasHeardAll && _sources.Values.All(s => s.Idle) && session.IdleClock.IsDue) await FollowClockAsync(cancellationToken);
+        if (session.Changelog?.LacksProgress == true && HasResult && _sources.Count > 0)
+            await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
 
         // Where all senders are idle, windows come early, as if event time went on with the clock.
         if (!HasHeardAll || _sources.Values.Any(s => !s.Idle) || Latest() is not { } latest || !session.Stream.Query.IsWindowed)
@@ -76,7 +108,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
         await CountSendersAsync(cancellationToken);
-        await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
+        await CatchUpToCutAsync(cancellationToken);
         session.Totals.Hurry();
         await TickAsync(isFirst: false, isBehind: false, cancellationToken);
     }
@@ -85,7 +117,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
         await CountSendersAsync(cancellationToken);
-        await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
+        await CatchUpToCutAsync(cancellationToken);
         await session.FollowReferencesAsync(cancellationToken);
         session.Totals.Hurry();
         if (session.Stream.Query is { HasWaitingRows: true, IsWindowed: true })
@@ -100,6 +132,28 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
     }
 
+    // Takes all messages and then, while a view and its source are at different positions, those that bring the two together.
+    private async Task CatchUpToCutAsync(CancellationToken ct)
+    {
+        await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, ct);
+        var wait = new AlignmentWait(session.Stream, services.Followers);
+        while (!AreSendersAligned)
+        {
+            await wait.NextAsync(ct);
+            var first = session.State.LastSequence + 1;
+            await foreach (var messages in ShuffleMessage.ReadAsync(session.Place, first, long.MaxValue, services, ct))
+                _aligner.Hold(messages);
+            await FlushAsync(ct);
+        }
+    }
+
+    private List<SourcePosition> Positions =>
+        [.. _senders!.Union(_sources.Keys).Order().SelectMany(sender => SenderProgress.PositionsOf(session.Stream, sender, _sources))
+            .Distinct()];
+
+    private bool AreSendersAligned =>
+        _views.Count == 0 || Positions.CountBy(position => (position.Log, position.Partition)).All(same => same.Value == 1);
+
     // A sender that was idle may be down, or have events on their way.
     private async Task FollowClockAsync(CancellationToken ct)
     {
@@ -113,7 +167,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             inputs.Add(input);
         }
 
-        if (session.IdleClock.Advance(inputs) is not { } watermark) return;
+        if (session.IdleClock.Advance(EventClock.Latest(inputs.Select(input => EventClock.Of(input, session.Spec)))) is not { } watermark)
+            return;
         var arrival = session.State.LastArrival;
         await session.AddRowsAsync(watermark, e => e with { EventTime = watermark, Enqueued = Micros.Of(arrival) }, ct);
         await CommitSourcesAsync(session.State.LastSequence, arrival, ct);
@@ -124,7 +179,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     {
         try
         {
-            _senders = (await session.Stream.InputsAsync(services.Log, cancellationToken)).Count;
+            _senders = await session.Stream.InputsAsync(services.Log, cancellationToken);
         }
         catch (EventHubException e) when (_senders is not null)
         {
@@ -132,9 +187,13 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         }
     }
 
-    private bool HasHeardAll => _sources.Count >= _senders;
+    private bool HasHeardAll => _sources.Count >= _senders?.Count;
 
-    private async Task TakeAsync(IReadOnlyList<ShuffleMessage> messages, CancellationToken cancellationToken)
+    // Running totals may wait for senders before their first output, unless there is nothing to emit.
+    private bool HasResult => !session.Stream.Query.IsTotal || TotalsTime() is not null
+        || (session.Stream.Definition.CatchUpTo is null && _views.Count == 0 && Latest() is null);
+
+    private async Task TakeAsync(List<ShuffleMessage> messages, CancellationToken cancellationToken)
     {
         for (var taken = 0; taken < messages.Count;)
             taken += await CommitSomeAsync(messages.Skip(taken), cancellationToken);
@@ -162,7 +221,10 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             _counters = _counters with { Events = _counters.Events + 1 };
             if (message.Rows.Length > 0 || message.Reference is not null)
                 await ApplyAsync(message, cancellationToken);
-            _sources[message.Source] = new SourceState(message.Commit, message.Watermark, message.Idle, message.SequenceNumber);
+            _sources[message.Source] = new SourceState(message.Commit, message.Watermark, message.Idle, message.SequenceNumber)
+            {
+                Progress = message.Progress,
+            };
         }
         if (isDirty)
         {
@@ -228,14 +290,30 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private Task CommitSourcesAsync(long sequence, DateTimeOffset arrival, CancellationToken cancellationToken) =>
         session.CommitAsync(session.State with
         {
-            LastSequence = Math.Max(sequence, session.State.LastSequence),
+            LastSequence = Math.Max(Math.Min(sequence, _aligner.FirstHeld - 1 ?? sequence), session.State.LastSequence),
             MaxEventTime = Latest() ?? session.State.MaxEventTime,
             Watermark = Watermark() ?? session.State.Watermark,
             Sources = new Dictionary<int, SourceState>(_sources),
             Counters = _counters,
             LastArrival = arrival,
             WokeAt = _wokeAt,
+            Progress = session.Changelog is not null && HasResult ? ProgressAt(arrival) : null,
         }, cancellationToken);
+
+    private WriterProgress ProgressAt(DateTimeOffset arrival)
+    {
+        var (watermark, delay) = (Watermark(), session.Spec.Watermark.Delay);
+        var clocks = _sources.Values.Where(sender => sender is { Watermark: > Never, Progress: not null })
+            .Select(sender => new EventClock(sender.Watermark!.Value + Micros.Of(delay), sender.Progress!.Enqueued, delay, arrival));
+        var time = new TimeProgress(watermark, HasHeardAll && _sources.Values.All(s => s.Idle), session.Spec.Watermark.Idle)
+        {
+            Slowest = watermark is { } reached ? SlowestBehind(reached) : null,
+            ExpectsEvents = ExpectsIdle && _sources.Values.Any(s => !s.Idle),
+            PassesLateEvents = true,
+            Clock = EventClock.Latest(clocks),
+        };
+        return new WriterProgress(Positions, _sources.Values.Max(sender => sender.Progress?.Enqueued) ?? 0, time);
+    }
 
     /// <summary>Reads this stream's messages from the hub's log.</summary>
     private async Task CatchUpAsync(long first, long last, CancellationToken cancellationToken)
@@ -245,7 +323,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     }
 
     /// <summary>The last message that was taken before one that is missing; null where none is.</summary>
-    private long? LastBeforeGap(IReadOnlyList<ShuffleMessage> messages, bool isBehind)
+    private long? LastBeforeGap(List<ShuffleMessage> messages, bool isBehind)
     {
         // Messages that were delivered in vain are read again even if their senders have sent nothing since: they hold back the watermark.
         var last = isBehind ? session.State.LastSequence : default(long?);
@@ -284,7 +362,10 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private long SettledAt(long watermark) =>
         !HasRoomForEvents ? watermark
         : ExpectsIdle ? Never
-        : Math.Min(Math.Min(watermark, OfSlowestHub()), _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);
+        : Math.Min(SlowestBehind(watermark), OfSlowestHub());
+
+    private long SlowestBehind(long watermark) =>
+        Math.Min(watermark, _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);
 
     // A joined hub may get its events much later, as where one file is sent after the other.
     private long OfSlowestHub() => _sources.GroupBy(s => HubPartition.Of(s.Key).Source).Min(hub => hub.Max(s => s.Value.Watermark) ?? Never);
@@ -305,7 +386,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private long? TotalsTime()
     {
         // The first message from a view is its snapshot. Without that, an outer join would emit rows that have a match.
-        if (_views.Exists(view => !_sources.ContainsKey(view))) return null;
+        if (_views.Exists(view => !_sources.ContainsKey(view)) || !AreSendersAligned) return null;
         if (session.Stream.Definition.CatchUpTo is null) return Latest() ?? TimeWithoutEvents;
 
         // After a handover, the first output waits until every sender has caught up: sinks must not lose rows that are about to return.

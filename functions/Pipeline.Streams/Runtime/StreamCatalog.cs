@@ -138,7 +138,11 @@ internal sealed record ActiveStream(StreamDefinition Definition, string ETag, Co
         [.. Compiled.Sinks.Where(sink => sink.Key is not null).Select(sink => TotalsChanges.PositionsOf(sink.Key!, Compiled.Result))];
 
     /// <summary>The partitions of its hubs, by <see cref="HubPartition"/>.</summary>
-    public Task<IReadOnlyList<int>> InputsAsync(IPartitionLog log, CancellationToken cancellationToken) => HubPartition.AllAsync(log, Spec.Sources.Select(s => s.Hub), cancellationToken);
+    public Task<IReadOnlyList<int>> InputsAsync(IPartitionLog log, CancellationToken cancellationToken) =>
+        HubPartition.AllAsync(log, Compiled.ReadsViewsTogether ? [Spec.Hub] : Spec.Sources.Select(s => s.Hub), cancellationToken);
+
+    /// <summary>The stage whose partitions emit its results.</summary>
+    public StreamStage LastStage => Compiled.IsShuffled ? StreamStage.Shuffle : StreamStage.Input;
 
     /// <summary>The partitions of its shuffle; none if it has none.</summary>
     public IEnumerable<StreamPlace> Shuffles => Enumerable.Range(0, Compiled.IsShuffled ? Definition.ShufflePartitions : 0)

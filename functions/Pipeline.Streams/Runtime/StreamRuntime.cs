@@ -24,6 +24,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     {
         (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
         Workers = new PartitionWorkers(catalog, services, ownership);
+        services.Signals.Published += Workers.WakeReadersOf;
         Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, RestartAsync, RepartitionAsync, ReplayAsync)
         {
             Pump = pump(this),

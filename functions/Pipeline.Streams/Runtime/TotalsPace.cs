@@ -1,14 +1,27 @@
 namespace Pipeline.Streams;
 
 /// <summary>
-/// Paces the output of running totals: at most once a second, and in at most a fifth of the time.
+/// Paces the output of running totals: at most once a second and in at most a fifth of the time or, while somebody waits for them, at the
+/// view's latency and in at most half the time.
 /// </summary>
 internal sealed class TotalsPace(TimeProvider time)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_unhurried = TimeSpan.FromSeconds(1);
 
     private long? _givenAt;
-    private TimeSpan _interval = Interval;
+    private TimeSpan _duration;
+
+    /// <summary>The least time between two outputs while somebody waits for them; null while nobody does.</summary>
+    public TimeSpan? Latency { get; set; }
+
+    /// <summary>The time between two outputs; zero if there have been none.</summary>
+    public TimeSpan Interval => _givenAt is null && _duration == TimeSpan.Zero ? TimeSpan.Zero
+        : TimeSpan.FromTicks(Math.Max(Shortest.Ticks, (Latency is null ? 5 : 2) * _duration.Ticks));
+
+    /// <summary>Whether that time has passed since the last output.</summary>
+    public bool IsDue => _givenAt is not { } at || time.GetElapsedTime(at) >= Interval;
+
+    private TimeSpan Shortest => Latency ?? s_unhurried;
 
     /// <summary>Whether totals may have changed since they were given out.</summary>
     public bool IsOwing { get; private set; }
@@ -25,7 +38,7 @@ internal sealed class TotalsPace(TimeProvider time)
     /// <param name="hasFewChanges">Whether far less has changed than last time, whose duration then predicts nothing.</param>
     public bool TryGive(bool hasFewChanges)
     {
-        IsOwing = _givenAt is { } at && time.GetElapsedTime(at) < (hasFewChanges ? Interval : _interval);
+        IsOwing = _givenAt is { } at && time.GetElapsedTime(at) < (hasFewChanges ? Shortest : Interval);
         if (!IsOwing)
             _givenAt = time.GetTimestamp();
         return !IsOwing;
@@ -35,7 +48,7 @@ internal sealed class TotalsPace(TimeProvider time)
     public void Given()
     {
         if (_givenAt is { } at)
-            _interval = TimeSpan.FromTicks(Math.Max(Interval.Ticks, 5 * time.GetElapsedTime(at).Ticks));
+            _duration = time.GetElapsedTime(at);
     }
 
     /// <summary>Notes that they may have changed without an event.</summary>

@@ -46,6 +46,9 @@ public sealed record StreamSpec(
     /// <summary>The columns whose values become pseudonyms before anything else sees them.</summary>
     public IReadOnlyList<string> Pseudonyms { get; init; } = [];
 
+    /// <summary>The least time between the checkpoints that readers and alerts get; null for the default.</summary>
+    internal TimeSpan? Latency { get; init; }
+
     /// <summary>What the spec adds to the meaning of the query.</summary>
     internal Sql.StreamRules Rules { get; init; } = Sql.StreamRules.None;
 

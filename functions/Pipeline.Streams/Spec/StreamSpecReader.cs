@@ -69,6 +69,7 @@ internal static class StreamSpecReader
             Pseudonyms = events.Pseudonyms,
             DefinedBy = DefinedBy.Read(reader),
             Joins = joins,
+            Latency = reader.Read(Own.Latency),
             Rules = Own.Rules.Read(reader, names),
         };
     }
@@ -422,6 +423,9 @@ internal static class StreamSpecReader
         public SpecField<SpecReader?> Deduplicate { get; } = table.Section("deduplicate", DeduplicateTable, "How to detect duplicate events.");
 
         public StateFields State { get; } = new(table);
+
+        public SpecField<TimeSpan?> Latency { get; } = table.Time("latency", TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(8),
+            "How often a live view publishes its changes while it is followed. A longer time makes fewer writes.");
     }
 
     // A place in the hub: a word or time, or a sequence number for each partition.

@@ -113,9 +113,20 @@ internal sealed record PartitionState
     /// <summary>Whether the generation has ended: who changed the stream sends what is left in the outbox, and nobody commits any more.</summary>
     public bool HasEnded { get; init; }
 
-    /// <summary>The last watermark of the view that it follows; null for none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public ViewWatermark? Upstream { get; init; }
+    /// <summary>Of an input partition: the end of its log when the partition last found nothing to read; null if it never has.</summary>
+    public long? LogEnd { get; init; }
+
+    /// <summary>What it has read of each view, by the view's place among the sources; null if it reads none.</summary>
+    public IReadOnlyDictionary<int, ViewCheckpoint>? Views { get; init; }
+
+    /// <summary>Of a view's writer: the last entries of its changelog; otherwise null, and in states of earlier versions.</summary>
+    public ChangelogTail? Changelog { get; init; }
+
+    /// <summary>
+    /// Of a view's writer: what its processor has read, for the changelog's next entry. Null if the result lacks some of that.
+    /// </summary>
+    [JsonIgnore]
+    public WriterProgress? Progress { get; init; }
 
     /// <summary>Whether an input partition, given by its number, has all events of its log since its generation's start.</summary>
     public bool HasReadAll(LogRange log, StreamStart from, int partition) => log.Last <= Math.Max(LastSequence, log.First - 1)
@@ -183,6 +194,16 @@ internal sealed record OutboxEntry(OutboxKind Kind, long Commit, StateBlob? Blob
     /// <summary>Whether its commit has ended a <see cref="CommitCycle"/>, so that it has waited long enough.</summary>
     [JsonIgnore]
     public bool EndsCycle { get; init; }
+
+    /// <summary>Of a view's message of the shuffle: what its sender has read; otherwise null.</summary>
+    public SenderProgress? Progress { get; init; }
+
+    /// <summary>Of running totals: the first commit whose output it has superseded; null for none.</summary>
+    public long? Since { get; init; }
+
+    /// <summary>Whether readers of the view wait for the table to take it.</summary>
+    [JsonIgnore]
+    public bool IsAwaited { get; init; }
 
     /// <summary>The sequence number of the first event in it.</summary>
     public long FirstSequence { get; init; }
@@ -254,7 +275,11 @@ internal sealed record KeptResult(long Commit, StateBlob Blob, long Rows, IReadO
 /// <param name="Watermark">Its watermark, in microseconds since 1970; null for none yet.</param>
 /// <param name="Idle">Whether it is idle, so that it holds nobody back.</param>
 /// <param name="Sequence">The place of that commit's message in the shuffle hub; -1 where that is not known.</param>
-internal sealed record SourceState(long Commit, long? Watermark, bool Idle, long Sequence = -1);
+internal sealed record SourceState(long Commit, long? Watermark, bool Idle, long Sequence = -1)
+{
+    /// <inheritdoc cref="OutboxEntry.Progress"/>
+    public SenderProgress? Progress { get; init; }
+}
 
 /// <summary>Events per second, measured over spans of a few seconds.</summary>
 /// <param name="PerSecond">Of the last whole span.</param>

@@ -24,7 +24,9 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
     /// <summary>How many bytes of results a state holds itself: a file for each would take as long as the commit.</summary>
     public int HeldResults { get; init; } = 32 * 1024;
 
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+    /// <summary>How states, and the files beside them, are written.</summary>
+    public static JsonSerializerOptions Json { get; } =
+        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
     /// <summary>The state of a place and its version; a new state without a version where there is none.</summary>
     public async Task<(PartitionState State, string? ETag)> LoadAsync(StreamPlace place, CancellationToken cancellationToken) =>
@@ -111,6 +113,10 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
     public async Task<IReadOnlyList<string>> PacksAsync(StreamPlace place, CancellationToken cancellationToken) =>
         await store.ListAsync(Container, place.Folder, cancellationToken).Select(file => file.Path)
             .Where(path => path.EndsWith(PackExtension, StringComparison.Ordinal) || IsCompacted(path)).ToListAsync(cancellationToken);
+
+    /// <summary>Whether the bytes are there. Those of a changelog's entry expire.</summary>
+    public async Task<bool> ExistsAsync(StateBlob blob, CancellationToken cancellationToken) =>
+        blob.Path is null || await store.FindAsync(Container, blob.Path, cancellationToken) is not null;
 
     /// <summary>Opens what a state refers to.</summary>
     public async Task<Stream> OpenAsync(StateBlob blob, CancellationToken cancellationToken)

@@ -7,7 +7,7 @@ namespace Pipeline.Streams;
 /// Finds and erases people in the states of streams: open windows of their keys, events that wait for others, and the latest results. A state that is changed
 /// here is another version, so that whoever works with it lets go of it and reads it anew.
 /// </summary>
-internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
+internal sealed class StateSubjects(StateStore states, StreamCatalog streams, ChangelogStore changelogs)
 {
     // The owner of a busy partition commits in between.
     private const int Attempts = 20;
@@ -46,8 +46,24 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
                 rest.Add(new SubjectRest($"the state of stream '{name}', which kept changing", "until its windows close, or the stream is paused and the value is erased again"));
         }
 
+        await ClearChangelogAsync(stream, subject, cancellationToken);
         return [.. rest.Distinct()];
     }
+
+    // Searching a day of segments would take too long. A reader that still needs them begins again with a snapshot.
+    private async Task ClearChangelogAsync(ActiveStream stream, DataSubject subject, CancellationToken cancellationToken)
+    {
+        var hasColumn = subject.Keys.Any(key => stream.Compiled.Result.Any(column => NameScope.Same(column.Name, key.Column)));
+        if (stream.Compiled.View is null || !hasColumn) return;
+        var inCheckpoints = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var place in await states.PlacesAsync(stream.Name, stream.Definition.Generation, cancellationToken))
+            inCheckpoints.UnionWith(PublishedBy((await states.LoadAsync(place, cancellationToken)).State).Select(blob => blob.Path)
+                .OfType<string>());
+        await changelogs.ClearAsync(stream.Name, inCheckpoints, cancellationToken);
+    }
+
+    private static IEnumerable<StateBlob> PublishedBy(PartitionState state) =>
+        state.Changelog?.Entries.SelectMany(entry => entry.Blobs()) ?? [];
 
     private async Task<ActiveStream?> OpenAsync(string name, CancellationToken cancellationToken) => (await streams.StreamsAsync(cancellationToken)).FirstOrDefault(s => s.Name == name);
 
@@ -83,6 +99,11 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
                 var bases = state.Outbox.Select(e => e.Base?.Blob).Append(state.Inherited).OfType<StateBlob>().ToList();
                 foreach (var blob in bases)
                     await CutAsync(blob, subject);
+                foreach (var blob in PublishedBy(state))
+                {
+                    if (await states.ExistsAsync(blob, cancellationToken)) await CutAsync(blob, subject);
+                }
+
                 if (cuts.Count == 0) return true;
                 // A file that holds several goes whole: the others move out of it.
                 var packs = cuts.Keys.Where(b => b.Offset is not null).Select(b => b.Path).ToHashSet();
@@ -99,7 +120,9 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
                     Outbox = [.. state.Outbox.Select(e => e.Blob is { } blob && cuts.TryGetValue(blob, out var cut) ? e with { Blob = cut.Blob, Rows = e.Rows - cut.Gone.Count, Windows = cut.Of(e.Windows) } : e)],
                 };
                 var outbox = next.Outbox.Select(e => e.Base is { } b ? e with { Base = b with { Blob = New(b.Blob) } } : e);
-                next = next with { Outbox = [.. outbox] };
+                var entries = state.Changelog?.Entries.Select(e => e with { Added = NewOrNull(e.Added), Removed = NewOrNull(e.Removed) });
+                var changelog = state.Changelog is { } tail ? tail with { Entries = [.. entries!] } : null;
+                next = next with { Outbox = [.. outbox], Changelog = changelog };
                 // The owner may have moved results into a file that only its next commit would name, and that fails now.
                 var written = state.Files().Concat(await states.PacksAsync(place, cancellationToken));
                 await states.SaveAsync(place, next, etag, cancellationToken);
@@ -113,6 +136,8 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
             }
 
             StateBlob New(StateBlob blob) => cuts.TryGetValue(blob, out var cut) ? cut.Blob : blob;
+
+            StateBlob? NewOrNull(StateBlob? blob) => blob is null ? null : New(blob);
 
             async Task CutAsync(StateBlob blob, DataSubject who)
             {

@@ -14,6 +14,9 @@ internal sealed record StoredLayout(int SpecVersion, IReadOnlyList<string> Colum
 {
     public const string Mismatch = "The checkpoint was written for another plan of the query. Rewind the stream to 'earliest'.";
 
+    // Version 1.5 would drop what a checkpoint says of changelogs, and then count rows twice. This key makes it reject the checkpoint.
+    private const string OfChangelogs = "(changelogs)";
+
     public static StoredLayout Of(ActiveStream stream)
     {
         var query = stream.Query;
@@ -22,7 +25,8 @@ internal sealed record StoredLayout(int SpecVersion, IReadOnlyList<string> Colum
         var by = query.Shuffle(stream.Spec.PartitionKey);
         var keys = by == ShuffleBy.Keys ? query.State!.Partitioning.Select(key => key.State.Name) : [$"({by})"];
         var ofEvents = query.Sources.Select((_, source) => query.HistoryKeys(source)).SelectMany(own => own);
-        return new StoredLayout(stream.Definition.SpecVersion, [.. columns], [.. keys, .. ofEvents]);
+        string[] fence = stream.Compiled.View is not null || stream.Compiled.ReadsViews ? [OfChangelogs] : [];
+        return new StoredLayout(stream.Definition.SpecVersion, [.. columns], [.. keys, .. ofEvents, .. fence]);
     }
 
     /// <summary>Checks a state against the current plan. Whoever changed the spec has compared the plans of its two versions.</summary>
@@ -31,8 +35,10 @@ internal sealed record StoredLayout(int SpecVersion, IReadOnlyList<string> Colum
     {
         var planned = stream.Layout;
         var differs = state.Layout is { } stored && stored.SpecVersion == planned.SpecVersion
-            && !(stored.Columns.SequenceEqual(planned.Columns) && stored.PartitionKeys.SequenceEqual(planned.PartitionKeys));
+            && !(stored.Columns.SequenceEqual(planned.Columns) && stored.Keys().SequenceEqual(planned.Keys()));
         if (differs || (stream.Compiled.IsShuffled && stream.Definition.ShufflePartitions == 0))
             throw new StateLayoutException(Mismatch);
     }
+
+    private IEnumerable<string> Keys() => PartitionKeys.Where(key => key != OfChangelogs);
 }

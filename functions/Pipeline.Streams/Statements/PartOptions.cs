@@ -8,7 +8,7 @@ internal static class PartOptions
 {
     /// <summary>The options of a view, or of a sink with a query, that concern its whole stream.</summary>
     public static readonly string[] OfStream =
-        ["from", "watermark", "late", "state", "score", "process", "emptyWindows", "keepStaleRows", "allowDataLoss"];
+        ["from", "watermark", "late", "state", "score", "process", "emptyWindows", "keepStaleRows", "allowDataLoss", "latency"];
 
     private static readonly string[] s_ofView = [.. OfStream, "partitionBy", "timeColumn", "compression", "key"];
 

@@ -5,11 +5,14 @@ using Pipeline.Storage;
 namespace Pipeline.Streams;
 
 /// <summary>
-/// Chooses how a stream reads live views: by their changelogs, and with the watermark of a single view if that bounds its state. If only
-/// the watermarks of their sources do, as for an interval join, it inlines their queries.
+/// Chooses how a stream reads live views: by their changelogs, and with their watermarks if those bound its state. If only the watermarks
+/// of their sources do, as where a view meets a source, it inlines their queries.
 /// </summary>
 internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService streams, LookupChanges lookups)
 {
+    // Each choice of time columns takes a compilation.
+    private const int MaxChoices = 16;
+
     /// <summary>The <see cref="StreamPart.ViewInputs"/> of a view or a sink that a statement defines.</summary>
     /// <exception cref="SpecException">No stream can follow the views.</exception>
     public async Task<IReadOnlyList<ViewInput>?> PlanAsync(
@@ -28,9 +31,10 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
 
         var running = await streams.FindActiveAsync(StreamingViews.StreamOf(name), ct);
         var readsViews = running?.Definition.Hubs.Any(ViewHub.Is) == true;
-        var mayFollowWatermark = running is null || (readsViews && !running.Query.IsTotal);
-        if (mayFollowWatermark && inputs is [var only] && await WithWatermarkAsync(name, parts, only, lower[only.View], ct) is { } timed)
-            return [timed];
+        // Only a stream that reads all its views in one partition can combine their watermarks.
+        var mayFollowWatermarks = running is null || running.Spec.Rules.HasViewWatermark
+            || (readsViews && !running.Query.IsTotal && (inputs.Count == 1 || running.Compiled.ReadsViewsTogether));
+        if (mayFollowWatermarks && await WithWatermarksAsync(name, parts, inputs, lower, ct) is { } timed) return timed;
 
         var (query, error) = await TryCompileAsync(name, parts, inputs, ct);
         // A timeout would fire at once over inlined or changing rows too.
@@ -133,15 +137,24 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         parts[view].Stream!.StepOf is not null ? await FindPlanAsync(view, parts, ct)
             : (await streams.FindActiveAsync(StreamingViews.StreamOf(view), ct))?.Compiled;
 
-    private async Task<ViewInput?> WithWatermarkAsync(
-        string name, IReadOnlyDictionary<string, ViewDefinition> parts, ViewInput input, CompiledStream? lower, CancellationToken ct)
+    // Tries each choice of one time column for each view.
+    private async Task<List<ViewInput>?> WithWatermarksAsync(
+        string name, IReadOnlyDictionary<string, ViewDefinition> parts, List<ViewInput> inputs, Dictionary<string, CompiledStream?> lower,
+        CancellationToken ct)
     {
-        // A sink with a key can delete the rows of a correction only if the stream has stored them.
-        if (lower is null || (!input.IsAppendOnly && NeedsDeletes(parts[name].Stream!))) return null;
-        foreach (var time in ViewWatermarks.AttributesOf(lower).Select(one => one.Column).Intersect(input.Columns.Select(one => one.Name)))
+        IEnumerable<List<ViewInput>> choices = [[]];
+        foreach (var input in inputs)
         {
-            var timed = input with { IsAppendOnly = true, EventTime = time };
-            if ((await TryCompileAsync(name, parts, [timed], ct)).Query is not null) return timed;
+            // A sink with a key can delete the rows of a correction only if the stream has stored them.
+            if (lower[input.View] is not { } view || (!input.IsAppendOnly && NeedsDeletes(parts[name].Stream!))) return null;
+            var times = ViewRules.AttributesOf(view).Select(one => one.Column).Intersect(input.Columns.Select(one => one.Name)).ToList();
+            choices = choices.SelectMany(
+                _ => times, List<ViewInput> (chosen, time) => [.. chosen, input with { IsAppendOnly = true, EventTime = time }]);
+        }
+
+        foreach (var timed in choices.Take(MaxChoices))
+        {
+            if ((await TryCompileAsync(name, parts, timed, ct)).Query is not null) return timed;
         }
 
         return null;

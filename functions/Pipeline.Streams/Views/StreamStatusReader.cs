@@ -62,11 +62,12 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         StreamDefinition stream, int source, Dictionary<StreamPlace, PartitionState> stored, CancellationToken ct)
     {
         var (hub, lags) = (stream.Hubs[source], new Dictionary<StreamPlace, long?>());
+        var reader = stored.Values.FirstOrDefault(state => state.Views?.ContainsKey(source) == true);
         var (count, alarm) = await probe.AskAsync(hub, null, async () => await log.CountPartitionsAsync(hub, CancellationToken.None), ct);
         for (var partition = 0; partition < count; partition++)
         {
             var place = new StreamPlace(stream.Name, stream.Generation, StreamStage.Input, HubPartition.Number(source, partition));
-            var last = stored.GetValueOrDefault(place)?.LastSequence ?? -1;
+            var last = reader?.Views![source].Position.Version ?? stored.GetValueOrDefault(place)?.LastSequence ?? -1;
             (lags[place], alarm) = await probe.AskAsync(hub, partition, () => LagAsync(stream, hub, place.Partition, last), ct);
             if (lags[place] is null)
                 return (lags, false, alarm);

@@ -20,6 +20,8 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
 
     public string? Dataset => spec.Dataset;
 
+    public DatasetSinkSpec Spec => spec;
+
     public TimeSpan Gathers => services.Interval;
 
     public Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken) => PublishAsync([output], null, fence, cancellationToken);
@@ -62,14 +64,17 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>The Delta transaction with a partition's last commit. Each generation counts its commits anew.</summary>
-    public string IdOf(StreamOrigin origin, int? generation = null) =>
-        string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{context.Index}/{origin.Place}/{generation ?? origin.Generation}");
+    public static string IdOf(StreamOrigin origin, int sink) =>
+        string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{sink}/{origin.Place}/{origin.Generation}");
+
+    private string IdOf(StreamOrigin origin) => IdOf(origin, context.Index);
 
     // A host that has not heard of a replay yet must not add to what the replay makes again.
     private List<DeltaTransaction> Transactions(StreamOrigin last, bool isReplay) =>
     [
         new() { AppId = IdOf(last), Version = last.Commit },
-        .. isReplay ? Enumerable.Range(Math.Max(1, last.Generation - 3), Math.Min(3, last.Generation - 1)).Select(g => new DeltaTransaction { AppId = IdOf(last, g), Version = long.MaxValue }) : [],
+        .. isReplay ? Enumerable.Range(Math.Max(1, last.Generation - 3), Math.Min(3, last.Generation - 1))
+            .Select(g => new DeltaTransaction { AppId = IdOf(last with { Generation = g }), Version = long.MaxValue }) : [],
     ];
 
     private void EnsurePartitions(DeltaSnapshot? table)
@@ -252,7 +257,7 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
             var values = string.Join(", ", ParquetCarrier.WithStoredNames(columns).Select(ValueOf));
             written = byColumn
                 ? await session.WriteAsync(
-                    $"SELECT {values}, strftime({SqlText.Name(spec.TimeColumn!)}, {SqlText.Literal(spec.By!.SqlFormat)}) FROM {Table}",
+                    $"SELECT {values}, {spec.PartitionSql} FROM {Table}",
                     [.. stored, new ColumnSchema(FolderColumn, "VARCHAR")], target, Compression, [FolderColumn], cancellationToken,
                         favorsSpeed: true)
                 : await session.WriteAsync($"SELECT {values} FROM {Table}", stored, target, Compression, [], cancellationToken,

@@ -9,4 +9,7 @@ internal sealed record DatasetSinkSpec(string Dataset, DatasetGranularity? By, s
 {
     /// <summary>The usual compression.</summary>
     public const string UsualCompression = "zstd";
+
+    /// <summary>The SQL for the folder of a row that is partitioned by a column.</summary>
+    public string PartitionSql => $"strftime({Sql.SqlText.Name(TimeColumn!)}, {Sql.SqlText.Literal(By!.SqlFormat)})";
 }

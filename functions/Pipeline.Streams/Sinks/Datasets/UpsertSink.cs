@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -59,7 +58,7 @@ internal sealed class UpsertSink(string dataset, IReadOnlyList<string> key, Stre
     private async Task<bool> TryMergeAsync(IReadOnlyList<StreamOutput> outputs, IStreamFence fence, CancellationToken ct)
     {
         var (last, columns) = (outputs[^1].Origin, ParquetCarrier.WithStoredNames(outputs[0].Columns));
-        var id = string.Create(CultureInfo.InvariantCulture, $"{last.Stream}/{context.Index}/{last.Place}/{last.Generation}");
+        var id = DatasetSink.IdOf(last, context.Index);
         var table = await services.Tables.Upserts.OpenAsync(dataset, columns, ct);
         var known = table.Transactions.GetValueOrDefault(id)?.Version ?? 0;
         var fresh = outputs.Where(output => output.Origin.Commit > known && output.Rows > 0).ToList();

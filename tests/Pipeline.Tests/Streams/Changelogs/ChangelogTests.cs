@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Streams;
@@ -33,9 +34,9 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
     {
         Kill,
         Expire,
+        Erase,
         Replace,
         Compact,
-        Erase,
     }
 
     private TestCluster Cluster => _app.Cluster;
@@ -55,7 +56,7 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (var (name, query) in upper) await _app.RunAsync($"create materialized view {name} as {query}");
         var subscriber = new Subscriber(Cluster, "held");
 
-        for (var step = 0; step < TestTier.Count(2, 15); step++)
+        for (var step = 0; step < TestTier.Count(3, 15); step++)
         {
             var mishap = (Mishap)(step % Enum.GetValues<Mishap>().Length);
             output.WriteLine($"{step}: {mishap}");
@@ -98,6 +99,24 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
 
         async Task<HttpStatusCode> StatusAsync(string cursor) =>
             (await Cluster.AnyHost().SendAsync(HttpMethod.Get, $"datasets/held/changes?cursor={cursor}", key: analyst)).Status;
+    }
+
+    [Fact]
+    public async Task Subscriber_WhoseGrantIsRevoked_GetsNoPublishedChange()
+    {
+        await _app.RunAsync(Source, Held, "flush");
+        var analyst = await Cluster.AddUserAsync("analyst", "analyst");
+        foreach (var host in Cluster.Hosts) await host.Get<ViewFollowers>().SubscribeAsync("held", default);
+        var first = await Cluster.AnyHost().SendAsync(HttpMethod.Get, "datasets/held/changes?wait=0", key: analyst);
+        var next = $"datasets/held/changes?wait=0&cursor={JsonElement.Parse(first.Body).GetProperty("cursor")}";
+        _app.Hubs.Append("events", 0, """{"k": "secret", "n": 1, "t": 1767600000}""");
+        await _app.RunAsync("flush");
+        Assert.Contains("secret", (await Cluster.AnyHost().SendAsync(HttpMethod.Get, next, key: analyst)).Body, StringComparison.Ordinal);
+
+        await _app.RunAsync("revoke all on held from public");
+        Cluster.ExpireCaches();
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await Cluster.AnyHost().SendAsync(HttpMethod.Get, next, key: analyst)).Status);
     }
 
     [Fact]
@@ -175,7 +194,7 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
         await _app.RunAsync(Source, Paid(1), "flush");
         var subscriber = new Subscriber(Cluster, "paid");
         Assert.Contains("key1", await subscriber.CatchUpAsync(), StringComparison.Ordinal);
-        var version = (await Cluster.AnyHost().Get<Changelog>().GetAsync("paid", default)).Version;
+        var version = (await Cluster.AnyHost().Get<ViewTables>().GetAsync("paid", default)).Version;
         var isCommitted = false;
         using var held = Cluster.Storage.Hold(sent =>
         {
@@ -204,7 +223,7 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
         var subscriber = new Subscriber(Cluster, "paid");
         await subscriber.CatchUpAsync();
         var tables = Cluster.AnyHost().Get<TableCommitter>();
-        for (var commit = 0; commit < Changelog.MaxCommits; commit++)
+        for (var commit = 0; commit < ViewTables.MaxCommits; commit++)
             await tables.CommitAsync("paid", _ => new TableChange("OPTIMIZE") { DataChange = false }, default);
 
         Send(new Random(2), minute: 2);

@@ -70,6 +70,6 @@ public sealed class StreamCluster : IAsyncLifetime
         .AddSingleton<IPartitionLog>(provider =>
             new SourceLogs(provider.GetRequiredService<FakeHubs>(), provider.GetRequiredService<HubSlots>(), null, null)
             {
-                Views = new ViewLogs(provider.GetRequiredService<Changelog>()),
+                Views = new ViewLogs(provider.GetRequiredService<ViewTables>()),
             });
 }

@@ -21,11 +21,6 @@ public sealed class TimeoutJoinTests : IAsyncLifetime
 
     private static readonly string[] s_cannotWait =
     [
-        OverViews,
-        $"select o.id from desk o left join fills f on {InTime}",
-        $"with a as ({Orders}), b as ({Fills}) select o.id from a o left join b f on {InTime} where f.id is null",
-        $"select o.id from (from desk) o full join desk f on {InTime}",
-        $"select o.id from fills f right join plain o on {InTime} where f.id is null",
         $"select o.id from desk o anti join desk f on {InTime}",
         $"select id from desk o where not exists (from desk f where {InTime} and f.kind = 'fill')",
         $"select id from orders o where not exists (from fills f where {InTime})",
@@ -50,9 +45,8 @@ public sealed class TimeoutJoinTests : IAsyncLifetime
     [Fact]
     public async Task Timeout_ThatCannotWait_IsRejected()
     {
-        await _app.RunAsync($"create view plain as {Orders}");
         var statements = s_cannotWait.Select(query => $"create materialized view unfilled as {query}")
-            .Append($"create sink late with (alert.name = 'late', alert.when = 'true') as {OverViews}");
+            .Append($"create sink late with (alert.name = 'late', alert.when = 'true') as {s_cannotWait[0]}");
         foreach (var statement in statements)
         {
             var reply = await new ClusterSession(_app.Cluster).TryAsync(statement);
@@ -60,11 +54,17 @@ public sealed class TimeoutJoinTests : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task Timeout_InTheAdvisedForm_WaitsForItsDeadline()
+    [Theory]
+    [InlineData(Direct)]
+    [InlineData(OverViews)]
+    [InlineData($"select o.id from ({Orders}) o left join ({Fills}) f on {InTime} where f.id is null")]
+    [LongData($"select o.id from desk o left join fills f on {InTime} where o.kind = 'order' and f.id is null")]
+    [LongData($"select o.id from fills f right join plain o on {InTime} where f.id is null")]
+    public async Task Timeout_HoweverItIsCut_WaitsForItsDeadline(string query)
     {
         await _app.RunAsync(
-            $"create materialized view unfilled as {Direct}", $"create materialized view total as select count(*) as n from ({Direct})",
+            $"create view plain as {Orders}", $"create materialized view unfilled as {query}",
+            $"create materialized view total as select count(*) as n from ({query})",
             "create sink late from unfilled with (alert.name = 'late', alert.when = 'true')");
         Send("order", 1, minute: 0);
         Send("order", 2, minute: 0);
@@ -82,9 +82,7 @@ public sealed class TimeoutJoinTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData($"select o.id from orders o join fills f on {InTime}", "1")]
-    [InlineData("select o.id from orders o left join fills f on f.id = o.id and f.time between o.time - interval 1 hour and o.time", "1 2")]
-    [LongData("select o.id from orders o left join fills f on f.id = o.id and f.time >= o.time where f.id is null", "2")]
+    [InlineData("select o.id from orders o left join fills f on f.id = o.id and f.time >= o.time where f.id is null", "2")]
     [LongData($"select id from orders o where exists (from fills f where {InTime})", "1")]
     public async Task Join_ThatNeedNotWait_StoresTheViews_AndAdvisesARetention(string query, string rows)
     {

@@ -115,7 +115,7 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         }
 
         var state = await _app.StateAsync("sums");
-        Assert.Equal((2, 1), (state.Generation, state.Counters.Late));
+        Assert.Equal((1, 1), (state.Generation, state.Counters.Late));
     }
 
     [Fact]

@@ -48,16 +48,12 @@ public sealed class LayeredViewPropertyTests(ITestOutputHelper history)
             if (random.Next(2) == 0) await live.DefineSourceAsync([.. Enumerable.Range(0, round).Select(field => $"f{field}")]);
             var writes = random.Next(12);
             history.WriteLine($"kill after {writes} writes");
-            live.Bed.Store.Before = call => (call.IsChange ? Interlocked.Decrement(ref writes) : writes) < 0
-                ? throw new IOException("The host is dead.") : Task.CompletedTask;
-            while (writes >= 0)
-                Assert.True(await Record.ExceptionAsync(StepAsync) is var error && (error is null || writes < 0), $"{error}");
-            await live.KillAsync();
+            await live.KillAfterAsync(writes, StepAsync);
         }
 
         for (var steps = 0; steps < 8; steps++) await StepAsync();
-        // Each of the three levels adds up to 10 seconds.
-        for (var second = 0; second < 30; second++) await live.RunSecondAsync();
+        // The first level waits for its cycle, and the tables for their commit interval.
+        for (var second = 0; second < 24; second++) await live.RunSecondAsync();
 
         foreach (var view in names.Skip(1))
         {

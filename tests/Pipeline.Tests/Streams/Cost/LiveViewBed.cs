@@ -25,7 +25,7 @@ internal sealed class LiveViewBed(int partitions = 4, bool hasLeases = false, Ac
         services.AddSingleton(new BatchInterval(s_batchInterval));
         services.AddSingleton<IPartitionLog>(provider => new SourceLogs(Bed.Hubs, provider.GetRequiredService<HubSlots>(), null, null)
         {
-            Views = new ViewLogs(provider.GetRequiredService<Changelog>()),
+            Views = new ViewLogs(provider.GetRequiredService<ViewTables>()),
         });
         configure?.Invoke(services);
     });
@@ -38,8 +38,19 @@ internal sealed class LiveViewBed(int partitions = 4, bool hasLeases = false, Ac
         return DefineAsync("s", "SELECT 1", [], new(StreamPartKind.Source, $$"""{ "hub": "trades", "columns": {{columns}} }"""));
     }
 
-    public Task DefineViewAsync(string name, string query, string? key = null) => DefineAsync(
-        name, query, StreamQueryText.Tables(query), new(StreamPartKind.View, key is null ? "{}" : $$"""{ "key": ["{{key}}"] }"""));
+    /// <summary>Creates the source with other columns and options.</summary>
+    public Task DefineSourceAsync(JsonObject options) =>
+        DefineAsync("s", "SELECT 1", [], new(StreamPartKind.Source, options.ToJsonString()));
+
+    public Task DefineAlertAsync(string view, string condition) => DefineAsync(
+        $"{view}_alert", $"FROM {view}", [view],
+            new(StreamPartKind.ViewSink, $$"""{ "alert": { "name": "a", "when": "{{condition}}" } }"""));
+
+    public Task DefineViewAsync(string name, string query, string? key = null) =>
+        DefineViewAsync(name, query, key is null ? [] : new JsonObject { ["key"] = new JsonArray(key) });
+
+    public Task DefineViewAsync(string name, string query, JsonObject options) =>
+        DefineAsync(name, query, StreamQueryText.Tables(query), new(StreamPartKind.View, options.ToJsonString()));
 
     public void Send(int partition, string key, long value) =>
         Bed.Hubs.Append("trades", partition % partitions, $$"""{"k":"{{key}}","v":{{value}}}""");
@@ -56,7 +67,7 @@ internal sealed class LiveViewBed(int partitions = 4, bool hasLeases = false, Ac
         await TickAsync();
     }
 
-    public async Task DeliverAfterAsync(TimeSpan time)
+    public async Task DeliverAfterAsync(TimeSpan time, Action? beforeShuffle = null)
     {
         Bed.Time.Advance(time);
         for (var partition = 0; partition < partitions; partition++)
@@ -66,7 +77,29 @@ internal sealed class LiveViewBed(int partitions = 4, bool hasLeases = false, Ac
             _delivered[partition] = end;
         }
 
+        beforeShuffle?.Invoke();
         await ShuffleAsync();
+    }
+
+    /// <summary>Delivers some of the events of one partition, or some of the messages of one partition of the shuffle.</summary>
+    public async Task DeliverSomeAsync(Random random)
+    {
+        var (partition, isShuffle) = (random.Next(partitions), random.Next(3) > 0);
+        var (hub, next) = isShuffle ? (FakeHubs.Shuffle, _shuffled) : ("trades", _delivered);
+        var events = Bed.Hubs.Log(hub, partition).Skip(next[partition]).Take(random.Next(1, 6)).ToList();
+        if (events.Count == 0) return;
+        await (isShuffle
+            ? Host.Runtime.ShuffleAsync(partition, events, default) : Host.Runtime.ProcessAsync(hub, partition, events, default));
+        next[partition] += events.Count;
+    }
+
+    /// <summary>Runs steps until the host has died at one of its next writes, and starts another host.</summary>
+    public async Task KillAfterAsync(int writes, Func<Task> step)
+    {
+        Bed.Store.Before = call => (call.IsChange ? Interlocked.Decrement(ref writes) : writes) < 0
+            ? throw new IOException("The host is dead.") : Task.CompletedTask;
+        while (writes >= 0) Assert.True(await Record.ExceptionAsync(step) is var error && (error is null || writes < 0), $"{error}");
+        await KillAsync();
     }
 
     public async Task TickAsync()

@@ -17,6 +17,7 @@ public sealed class ChangelogFunctions(IServiceProvider services)
     [RequiresRole(Role.Analyst)]
     [Audited(AuditedAttribute.Read)]
     [Query("cursor", "From the previous page.")]
+    [Query("match", "COLUMN=VALUE: only rows with that value. Repeat it for further values and columns.")]
     [Query("top", "Maximum number of rows.", 1, MaxRows, DefaultRows)]
     [Query("wait", "Maximum number of seconds to wait for a change.", 0, MaxWaitSeconds, MaxWaitSeconds)]
     [Answers(200, typeof(ViewChanges))]
@@ -29,6 +30,7 @@ public sealed class ChangelogFunctions(IServiceProvider services)
         var cursor = request.Query["cursor"].ToString() is { Length: > 0 } text ? ChangeCursor.Parse(text) : null;
         var wait = TimeSpan.FromSeconds(Math.Min(Responses.Number(request.Query, "wait", 0) ?? MaxWaitSeconds, MaxWaitSeconds));
         var top = Responses.Top(request.Query, DefaultRows, MaxRows);
-        return Responses.Ok(await services.GetRequiredService<ViewSubscriptions>().ReadAsync(name, cursor, top, wait, cancellationToken));
+        var page = new PageRequest(cursor, ChangeFilter.Parse(request.Query["match"]), top, wait);
+        return Responses.Ok(await services.GetRequiredService<ViewSubscriptions>().ReadAsync(name, page, cancellationToken));
     }
 }

@@ -1,0 +1,145 @@
+using System.Text.Json.Nodes;
+using Pipeline.Streams;
+using Pipeline.Tests.Streams.Cost;
+using Xunit.Abstractions;
+
+namespace Pipeline.Tests.Streams.Changelogs;
+
+/// <summary>
+/// Each state that a subscriber or an alert sees is the query's result over a prefix of each source partition. A transfer is one event,
+/// so the balances of a bank add up to zero in every such state, in whichever order the partitions get their events and messages.
+/// </summary>
+[Trait("Tier", "Full")]
+public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
+{
+    private const int Partitions = 3;
+
+    private const string Net =
+        "select account, coalesce(c.amount, 0) - coalesce(d.amount, 0) as amount from credits c full join debits d using (account)";
+
+    // The last view of each has the columns account and amount.
+    private static readonly (string Name, string Query, string? Key)[][] s_banks =
+    [
+        [
+            ("debits", "select payer as account, sum(amount)::bigint as amount from s group by payer", "account"),
+            ("credits", "select payee as account, sum(amount)::bigint as amount from s group by payee", null),
+            ("balances", Net, "account"),
+        ],
+        [
+            ("paid", "select payer as account, amount from s", null),
+            ("debits", "select account, sum(amount)::bigint as amount from paid group by account", null),
+            ("credits", "select payee as account, sum(amount)::bigint as amount from s group by payee", "account"),
+            ("balances", Net, null),
+        ],
+        [
+            ("balances", "select account, sum(amount)::bigint as amount from (select unnest([payer, payee]) as account, "
+                + "unnest([-amount, amount]) as amount from s) group by account", "account"),
+        ],
+        [
+            ("debits", "select payer as account, -amount as amount from s", null),
+            ("credits", "select payee as account, amount from s", null),
+            ("balances", "from debits union all from credits", null),
+        ],
+        [
+            ("credits", "select payee as account, sum(amount)::bigint as amount from s group by payee", null),
+            ("balances", "select account, sum(amount)::bigint as amount "
+                + "from (select payer as account, -amount as amount from s union all from credits) group by account", "account"),
+        ],
+    ];
+
+    private readonly LiveViewBed _live = new(Partitions);
+    private readonly long[] _balances = new long[12];
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestTier.Seed(0), TestTier.Count(5, 15))];
+
+    public Task InitializeAsync() => _live.DefineSourceAsync(JsonNode.Parse(
+        """{ "hub": "trades", "columns": { "payer": "BIGINT", "payee": "BIGINT", "amount": "BIGINT" } }""")!.AsObject());
+
+    public async Task DisposeAsync() => await _live.DisposeAsync();
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task Balances_InAnyOrderOfDeliveriesAndWithAKill_AlwaysAddUpToZero(int seed)
+    {
+        var random = new Random(seed);
+        await DefineAsync(s_banks[seed % s_banks.Length]);
+        await _live.DefineViewAsync("books", "select coalesce(sum(amount), 0)::bigint as off from balances");
+        await _live.DefineAlertAsync("books", "off <> 0");
+        var (copy, slow) = (new ViewCopy(_live, "balances"), new ViewCopy(_live, "balances"));
+
+        for (var step = 0; step < TestTier.Count(30, 150); step++)
+        {
+            if (step % 50 == 20) await _live.KillAfterAsync(random.Next(12), StepAsync);
+            await StepAsync();
+            await copy.CatchUpAsync(() => Assert.Equal(0, Sum(copy)));
+            if (step % 15 == 5) await slow.CatchUpAsync(() => Assert.Equal(0, Sum(slow)));
+        }
+
+        for (var second = 0; second < 6; second++) await _live.RunSecondAsync();
+        foreach (var subscriber in (ViewCopy[])[copy, slow])
+        {
+            await subscriber.CatchUpAsync(() => Assert.Equal(0, Sum(subscriber)));
+            Assert.Equal(_balances, _balances.Select((_, account) => Sum(subscriber, account)));
+            Assert.Equal(1, subscriber.Resets);
+        }
+
+        Assert.Empty(await _live.Host.Get<AlertStore>().LatestAsync("books", 10, default));
+
+        async Task StepAsync()
+        {
+            for (var events = random.Next(3); events > 0; events--) Transfer(random, random.Next(Partitions));
+            _live.Bed.Time.Advance(TimeSpan.FromMilliseconds(random.Next(10) == 0 ? 2_500 : random.Next(80)));
+            for (var deliveries = random.Next(8); deliveries > 0; deliveries--) await _live.DeliverSomeAsync(random);
+            if (random.Next(4) == 0) await _live.Host.TickAsync();
+        }
+    }
+
+    // The source is never read to its end, so the views have equal positions only at barriers.
+    [Theory]
+    [InlineData(0)]
+    [LongData(1)]
+    [LongData(2)]
+    [LongData(4)]
+    public async Task Subscriber_OfAFlowThatNeverPauses_KeepsGettingStates_AheadOfTheTable(int bank)
+    {
+        const int Rounds = 16;
+        var random = new Random(TestTier.Seed(1));
+        await DefineAsync(s_banks[bank]);
+        var (copy, states) = (new ViewCopy(_live, "balances"), new HashSet<string>());
+        await copy.CatchUpAsync();
+        await _live.TickAsync();
+        var version = (await _live.TableAsync("balances")).Version;
+
+        for (var round = 0; round < Rounds; round++)
+        {
+            for (var partition = 0; partition < Partitions; partition++) Transfer(random, partition);
+            await _live.DeliverAfterAsync(TimeSpan.FromMilliseconds(130), beforeShuffle: () => Transfer(random, round % Partitions));
+            await _live.Host.TickAsync();
+            await copy.CatchUpAsync(() => states.Add($"{Sum(copy)}: {string.Join(' ', copy.Rows)}"));
+        }
+
+        Assert.All(states, state => Assert.StartsWith("0: ", state, StringComparison.Ordinal));
+        Assert.InRange(states.Count, Rounds / 3, int.MaxValue);
+        Assert.InRange((await _live.TableAsync("balances")).Version - version, 0, 3 * Partitions);
+    }
+
+    private static long Sum(ViewCopy copy, int? account = null) =>
+        copy.Rows.Where(row => account is null || row[0].GetInt32() == account).Sum(row => row[1].GetInt64());
+
+    private async Task DefineAsync((string Name, string Query, string? Key)[] views)
+    {
+        foreach (var (name, query, key) in views)
+        {
+            history.WriteLine($"{name}, key {key}: {query}");
+            await _live.DefineViewAsync(name, query, key);
+        }
+    }
+
+    private void Transfer(Random random, int partition)
+    {
+        var (payer, payee, amount) = (random.Next(_balances.Length), random.Next(_balances.Length), random.Next(1, 100));
+        _balances[payer] -= amount;
+        _balances[payee] += amount;
+        _live.Bed.Hubs.Append("trades", partition, $$"""{"payer": {{payer}}, "payee": {{payee}}, "amount": {{amount}}}""");
+    }
+}
