@@ -55,13 +55,24 @@ public partial class PipelineClient
     /// <param name="view">The view's name.</param>
     /// <param name="cursor">That of the last page which was applied; null to begin with all rows.</param>
     /// <param name="cancellationToken">Ends the subscription.</param>
-    public async IAsyncEnumerable<ViewChanges> SubscribeToViewAsync(
-        string view, string? cursor = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<ViewChanges> SubscribeToViewAsync(
+        string view, string? cursor = null, CancellationToken cancellationToken = default) =>
+        SubscribeToKeysAsync(view, [], cursor, cancellationToken);
+
+    /// <summary>Yields the rows of a live view that have certain values, and then their changes, until it is cancelled.</summary>
+    /// <param name="view">The view's name.</param>
+    /// <param name="matches">Each as <c>COLUMN=VALUE</c>. A row must have one of the values of each column that is named.</param>
+    /// <param name="cursor">That of the last page which was applied; null to begin with all matching rows.</param>
+    /// <param name="cancellationToken">Ends the subscription.</param>
+    public async IAsyncEnumerable<ViewChanges> SubscribeToKeysAsync(
+        string view, IEnumerable<string> matches, string? cursor = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var route = $"api/datasets/{Segment(view, "view name")}/changes";
+        var filter = string.Concat(matches.Select(match => $"&match={Uri.EscapeDataString(match)}"));
         while (true)
         {
-            var query = cursor is null ? "" : $"?cursor={Uri.EscapeDataString(cursor)}";
+            var query = $"?cursor={Uri.EscapeDataString(cursor ?? "")}{filter}";
             var page = await SendAsync(HttpMethod.Get, route + query, null, ClientJson.Default.ViewChanges, cancellationToken);
             if (page.Cursor != cursor || page.Reset) yield return page;
             cursor = page.Cursor;

@@ -90,9 +90,12 @@ class App:
             warn([INDEX_WARNING])
         return upload(self._jobs, to_arrow(rows), into, mode)
 
-    def subscribe(self, view: str, cursor: str | None = None) -> Iterator[Changes]:
-        """Yields the rows of a live view and then its changes, without end. The `cursor` of a page resumes after that page."""
-        return subscribe(self._jobs.connection, view, cursor or "")
+    def subscribe(self, view: str, cursor: str | None = None, *, match: str | Sequence[str] = ()) -> Iterator[Changes]:
+        """Yields the rows of a live view and then its changes, without end. The `cursor` of a page resumes after that page.
+
+        With `match`, such as "symbol=A", a row must have one of the given values of each column that is named.
+        """
+        return subscribe(self._jobs.connection, view, cursor or "", _as_list(match))
 
     def map_groups(
         self,

@@ -25,9 +25,9 @@ class Changes:
     cursor: str
 
 
-def subscribe(connection: Connection, view: str, cursor: str) -> Iterator[Changes]:
+def subscribe(connection: Connection, view: str, cursor: str, matches: list[str]) -> Iterator[Changes]:
     while True:
-        body = connection.send("GET", f"datasets/{view}/changes", cursor=cursor).body
+        body = connection.send("GET", f"datasets/{view}/changes", cursor=cursor, match=matches).body
         page, exact = json.loads(body), json.loads(body, parse_float=str)
         if page["reset"] or page["cursor"] != cursor:
             cursor = page["cursor"]

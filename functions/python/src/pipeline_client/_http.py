@@ -66,7 +66,7 @@ class Connection:
 
     def send_once(self, method: str, path: str, body: object = None, /, **query: object) -> Response:
         """Sends bytes as they are, and any other body as JSON."""
-        url = f"{self.url}/api/{urllib.parse.quote(path)}?{urllib.parse.urlencode(query)}"
+        url = f"{self.url}/api/{urllib.parse.quote(path)}?{urllib.parse.urlencode(query, doseq=True)}"
         headers = {**self._headers, "Content-Type": "application/octet-stream", "Prefer": "respond-async"}
         if self._tokens:
             headers["Authorization"] = f"Bearer {self._tokens.get()}"

@@ -12,10 +12,17 @@ internal sealed class SubscribeCommand : Verb
     private readonly Argument<string> _view = new("VIEW") { Description = "The live view" };
     private readonly Option<int?> _top = new("--top") { Description = "Stop after this many changes", HelpName = "N" };
 
+    private readonly Option<string[]> _match = new("--match")
+    {
+        Description = "Only rows with this value; repeat it for further values and columns",
+        HelpName = "COLUMN=VALUE",
+    };
+
     public SubscribeCommand()
         : base("subscribe", "Print the rows of a live view, and then each change")
     {
         Arguments.Add(_view);
+        Options.Add(_match);
         Options.Add(_top);
     }
 
@@ -28,7 +35,8 @@ internal sealed class SubscribeCommand : Verb
         var format = context.Settings.Output is OutputFormat.Table or OutputFormat.Csv ? context.Settings.Output : OutputFormat.Jsonl;
         var left = parsed.GetValue(_top) ?? long.MaxValue;
         LiveText? writer = null;
-        await foreach (var page in app.Client.SubscribeToViewAsync(parsed.GetRequiredValue(_view), null, context.Interrupted))
+        var (view, matches) = (parsed.GetRequiredValue(_view), parsed.GetValue(_match) ?? []);
+        await foreach (var page in app.Client.SubscribeToKeysAsync(view, matches, null, context.Interrupted))
         {
             var rows = ChangesOf(page, showsReset: page.Reset && writer is not null).TakeWhile((_, index) => index < left).ToList();
             // The view may have gained columns.
