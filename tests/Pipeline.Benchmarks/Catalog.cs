@@ -41,6 +41,7 @@ internal static class Catalog
         new RemoteBenchmark(),
         new SortBenchmark(),
         new LiveBenchmark(),
+        new LatencyBenchmark(),
         new AggregatesBenchmark(),
         new ClimateBenchmark(),
     ];

@@ -10,7 +10,7 @@ using Pipeline.EndToEnd.Faults;
 namespace Pipeline.Benchmarks.Backlog;
 
 /// <summary><c>pipeline serve</c> in its own process, with the hubs <c>bids</c> and <c>auctions</c>.</summary>
-internal sealed partial class ServedApp(string root, HostProcess process, PipelineClient client) : IAsyncDisposable
+internal sealed partial class ServedApp(string root, HostProcess process, Uri address, string key) : IAsyncDisposable
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -30,7 +30,7 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
 
     public int ProcessId => process.Id;
 
-    public PipelineClient Client => client;
+    public PipelineClient Client { get; } = new(address, key);
 
     private string KafkaAddress => KafkaPort().Match(process.Said).Groups[1].Value;
 
@@ -62,8 +62,11 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
         var process = HostProcess.Start(HostProcess.Command("Pipeline.Embedded", "serve", "--port", "0", "--root", root), root, settings);
         var address = new Uri((await process.HearAsync("Serving ", cancellationToken)).Split(" at ")[^1].Split(' ')[0]);
         using var keys = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(root, "keys.json"), cancellationToken));
-        return new ServedApp(root, process, new PipelineClient(address, keys.RootElement.GetProperty("function").GetString()));
+        return new ServedApp(root, process, address, keys.RootElement.GetProperty("function").GetString()!);
     }
+
+    /// <summary>A new HTTP client that carries the function key.</summary>
+    public HttpClient Connect() => new() { BaseAddress = address, DefaultRequestHeaders = { { "x-functions-key", key } } };
 
     /// <summary>Sends a table of events to its hub with <c>pipeline send</c>.</summary>
     public Task SendAsync(AuctionEvents events, string table, CancellationToken cancellationToken) =>
@@ -85,21 +88,21 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
     {
         var (began, isLive) = (Stopwatch.GetTimestamp(), path == "live");
         var spec = Encoding.UTF8.GetBytes(query.Spec(name, isLive ? "now" : "earliest", readsKafka: path == "kafka"));
-        await client.PutStreamAsync(name, spec, cancellationToken: cancellationToken);
+        await Client.PutStreamAsync(name, spec, cancellationToken: cancellationToken);
         if (isLive && query.ReadsAuctions)
             await SendAsync(events, "auctions", cancellationToken);
         if (isLive)
             await SendAsync(events, "bids", cancellationToken);
         await FinishAsync(name, query.EventsOf(events), cancellationToken);
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        await client.DeleteStreamAsync(name, cancellationToken);
+        await Client.DeleteStreamAsync(name, cancellationToken);
         return seconds;
     }
 
     /// <summary>Waits until a stream has read a number of events, and its sinks have their rows.</summary>
     public async Task FinishAsync(string name, long events, CancellationToken cancellationToken)
     {
-        while (await client.GetStreamStateAsync(name, cancellationToken) is var state && state.Counters.Events < events)
+        while (await Client.GetStreamStateAsync(name, cancellationToken) is var state && state.Counters.Events < events)
         {
             if (state.Alarms is [var alarm, ..])
                 throw new BenchmarkException($"Stream {name}: {alarm.Message}");
@@ -107,7 +110,7 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
         }
 
         // The end of the input, which Flink sees at the end of its files.
-        await client.FlushStreamAsync(name, cancellationToken);
+        await Client.FlushStreamAsync(name, cancellationToken);
     }
 
     /// <summary>Runs a script of SQL statements.</summary>
@@ -119,7 +122,7 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
 
     public async ValueTask DisposeAsync()
     {
-        client.Dispose();
+        Client.Dispose();
         await process.DisposeAsync();
     }
 
