@@ -42,6 +42,9 @@ public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Sin
     /// <summary>The stream has a plan of an earlier version that can give wrong results.</summary>
     public const string OutdatedPlan = "outdated-plan";
 
+    /// <summary>The stream's inputs are at different positions of their sources, because a view is paused, failing or behind.</summary>
+    public const string WaitingForView = "waiting-for-view";
+
     /// <summary>Updates have left out large values of rows that were not stored, so these values are null.</summary>
     public const string ValuesMissing = "values-missing";
 

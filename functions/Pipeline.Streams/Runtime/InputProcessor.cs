@@ -114,7 +114,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         // The commit after the last events is empty. It has the shuffle commit what it holds.
         var followsUp = endsCycle && session.ExpectsNextCycle;
         if (_intake.IsDirty && WaitsForCycle && endsCycle)
-            EndCycle(Barriers.Last(Micros.Of(services.Time.GetUtcNow()), _cycle!.Length));
+            EndCycle();
         if (_intake.IsDirty || wasOwing || followsUp)
             await StepAsync(mustCommit: true, cancellationToken);
         var still = services.Time.GetUtcNow() - session.State.LastArrival;
@@ -155,26 +155,29 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
             await CommitIntakeAsync(session.State.Idle, cancellationToken);
     }
 
-    private void EndCycle(long barrier)
+    private void EndCycle()
     {
         session.EndCycle();
-        if (session.Pace.IsFollowed) Mode.Through = barrier;
+        if (session.Pace.IsFollowed) Mode.Through = Barriers.Last(Micros.Of(services.Time.GetUtcNow()), _cycle!.Length);
     }
 
-    // The last barrier that some events pass; null for none.
-    private long? BarrierIn(IReadOnlyList<StreamEvent> events)
+    private TimeSpan BarrierInterval => WaitsForCycle ? _cycle!.Length : _pace.BarrierInterval;
+
+    // The next barrier at which to commit: the first required one after an event, or else the last one that a delivery passes.
+    private long NextBarrier(long enqueued, long lastOfDelivery)
     {
-        if (!CommitsAtBarriers || events.Count == 0) return null;
-        var first = _intake is { IsDirty: true, LastEnqueued: { } uncommitted } ? uncommitted : events[0].Enqueued;
-        var interval = Barriers.Stretch(WaitsForCycle ? _cycle!.Length : _pace.BarrierInterval, first, services.Time.GetUtcNow());
-        return Barriers.Last(events[^1].Enqueued, interval) is var barrier && first < barrier ? barrier : null;
+        if (!session.Pace.IsFollowed) return long.MaxValue;
+        var now = services.Time.GetUtcNow();
+        var required = session.Pace.NeedsBarriers ? Barriers.NextRequired(enqueued, BarrierInterval, now) : long.MaxValue;
+        var last = Barriers.Last(lastOfDelivery, Barriers.Stretch(BarrierInterval, enqueued, now));
+        return CommitsAtBarriers && last > enqueued ? Math.Min(required, last) : required;
     }
 
-    private async Task CommitBeforeAsync(long barrier, CancellationToken cancellationToken)
+    private async Task CommitBeforeAsync(long nextEvent, CancellationToken cancellationToken)
     {
-        if (!_intake.IsDirty || _intake.LastEnqueued >= barrier) return;
-        Mode.Through = barrier;
-        if (WaitsForCycle) EndCycle(barrier);
+        if (!_intake.IsDirty) return;
+        Mode.Through = nextEvent;
+        if (WaitsForCycle) session.EndCycle();
         await StepAsync(mustCommit: true, cancellationToken);
         session.EnsureRoom();
     }
@@ -202,14 +205,15 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         _pace.Took(isBacklog);
         _cycle?.Arrived();
         await session.RefreshPaceAsync(hasEvents: true, cancellationToken);
-        var barrier = BarrierIn(events);
+        var barrier = events.Count == 0 ? 0
+            : NextBarrier(_intake is { IsDirty: true, LastEnqueued: { } taken } ? taken : events[0].Enqueued, events[^1].Enqueued);
         for (var i = 0; i < events.Count; i++)
         {
             var one = events[i];
             if (one.Enqueued >= barrier)
             {
-                await CommitBeforeAsync(barrier.Value, cancellationToken);
-                barrier = null;
+                await CommitBeforeAsync(one.Enqueued, cancellationToken);
+                barrier = NextBarrier(one.Enqueued, events[^1].Enqueued);
             }
             _intake.Take(one);
             _bytes += one.Body.Length;
@@ -235,7 +239,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         if (session.OldestToClose() is { } oldest)
             _intake.CloseTo(oldest);
         // The barriers pace the totals of a followed view.
-        if (mustCommit && CommitsAtBarriers)
+        if (mustCommit && (CommitsAtBarriers || Mode.Through > _intake.LastEnqueued))
             session.Totals.Hurry();
         await Mode.EmitAsync(cancellationToken);
         await AddLateAsync(cancellationToken);

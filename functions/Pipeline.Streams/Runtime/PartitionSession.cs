@@ -40,6 +40,7 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         Times = place.Stage == StreamStage.Input && Spec.TimeExpression is not null ? new EventTimes(Spec) : null;
         _outbox = new Outbox(stream, place, services, folder, state, StreamReplay.Of(stream.Definition, replayedSince));
         _totals = new TotalsOutput(this, services.States, services.Time);
+        Alignment = new AlignmentAlarm(stream, services.Time);
         Scorer = new PartitionScorer(stream.Compiled.Scorer, folder, state.Drift);
         Changelog = stream.Compiled.View is not null && place.Stage == stream.LastStage ? new ChangelogWriter(this, services) : null;
     }
@@ -80,6 +81,9 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
 
     /// <summary>Publishes the checkpoints; null unless the partition emits the rows of a live view.</summary>
     public ChangelogWriter? Changelog { get; }
+
+    /// <summary>Whether the partition waits for a view.</summary>
+    public AlignmentAlarm Alignment { get; }
 
     /// <summary>Who waits for the stream's results.</summary>
     public ViewPace Pace { get; private set; } = ViewPace.Unfollowed;
@@ -209,6 +213,7 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         Rows.LimitMemory();
         var hasSentAll = State.Outbox.Count > 0 && _outbox.Unsent.Count == 0 && !ExpectsNextCycle;
         var hasOtherAlarms = State.Alarms.Any(a => a.Kind is StreamAlarm.Failing or StreamAlarm.OutOfMemory) || HubAlarm is null == State.Alarms.Any(a => a.Kind == StreamAlarm.OtherHub);
+        hasOtherAlarms |= Alignment.Current is null == State.Alarms.Any(a => a.Kind == StreamAlarm.WaitingForView);
         // The commit's number stays, as the shuffle expects a message for each.
         var hasSwept = Changelog is not null && await Changelog.SweepAsync(cancellationToken);
         if (hasSentAll || hasOtherAlarms || hasSwept || Rows.HasCompacted || (_abandoned.Count > 0 && State.Commit > 0))
@@ -322,7 +327,7 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
             FullAt = fullAt,
             Drift = Scorer.Drift,
         };
-        var raised = new[] { _sinkAlarm, _references.Alarm, HubAlarm, PartitionAlarms.OfMissingValues(Rows, State, now) }
+        var raised = new[] { _sinkAlarm, _references.Alarm, HubAlarm, Alignment.Current, PartitionAlarms.OfMissingValues(Rows, State, now) }
             .OfType<StreamAlarm>().Concat(_outbox.Report.Alarms);
         next = next with { Alarms = [.. PartitionAlarms.Of(Place, Stream.Spec.State, State, next), .. raised] };
         next = PartitionAlarms.NoteEnded(State, next, now);

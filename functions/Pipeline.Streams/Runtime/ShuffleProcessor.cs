@@ -52,11 +52,14 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <inheritdoc/>
     public async Task FlushAsync(CancellationToken cancellationToken)
     {
-        var (messages, areAligned) = await _aligner.TakeAsync(_sources, cancellationToken);
-        // The barriers pace the totals.
-        if (areAligned && messages.Count > 0)
-            session.Totals.Hurry();
-        await CommitMessagesAsync(messages, isBehind: false, cancellationToken);
+        while (await _aligner.TakeAsync(_sources, cancellationToken) is ([_, ..] messages, var areAligned))
+        {
+            // The barriers pace the totals.
+            if (areAligned)
+                session.Totals.Hurry();
+            await CommitMessagesAsync(messages, isBehind: false, cancellationToken);
+        }
+
         if (_aligner.FirstHeld is not null)
             worker.FlushLater();
     }
@@ -80,6 +83,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             await ProcessAsync([], isBehind, cancellationToken);
         await FlushAsync(cancellationToken);
         await CountSendersAsync(cancellationToken);
+        session.Alignment.Note(isWaiting: _views.Count > 0 && (!AreSendersAligned || _aligner.FirstHeld is not null));
         // A stream that was failing when this host started may have missed messages that were delivered. Those of expected senders may be on their way.
         // The last owner of a followed view may have held messages.
         if (isBehind || (isFirst && (session.State.Alarms.Count > 0 || session.Pace.IsFollowed)) || HasWaitedEnough)
@@ -242,6 +246,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <summary>Gives out what the senders' watermarks allow, and commits.</summary>
     private async Task GoOnAsync(long sequence, DateTimeOffset arrival, CancellationToken cancellationToken)
     {
+        if (AreSendersAligned)
+            session.Alignment.Note(isWaiting: false);
         // Totals wait for nobody.
         var watermark = session.Stream.Query.IsTotal ? TotalsTime() : Watermark();
         if (!session.Stream.Query.IsWindowed)

@@ -107,7 +107,8 @@ internal sealed class StreamStatements(
                 // The message may quote data, which the stream's state shows to those who may read it.
             }
 
-            behind.Add($"'{owner}' lacks events, because its stream is paused or failing. See 'pipeline stream {stream}'.");
+            behind.Add($"'{owner}' lacks events, because its stream is paused or failing, or waits for a view. "
+                + $"See 'pipeline stream {stream}'.");
         }
 
         return behind;

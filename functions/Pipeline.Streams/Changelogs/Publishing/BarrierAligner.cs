@@ -9,18 +9,17 @@ internal sealed class BarrierAligner(PartitionSession session, WorkerServices se
 {
     private const long MaxHeldBytes = 32 << 20;
 
-    // A sender that is slower than this, as in a backlog or during a failover, holds back the others no longer.
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_backlogAge = TimeSpan.FromMinutes(1);
-
     private readonly CommitCycle? _cycle = CommitCycle.Of(session, services);
-    private readonly List<(ShuffleMessage Message, long At)> _held = [];
+    private readonly List<ShuffleMessage> _held = [];
+
+    // Since when a sender has had events beyond a position, without a further message.
+    private readonly Dictionary<int, (long Position, long Since)> _silent = [];
 
     /// <summary>The place in the shuffle hub of the first message that is held; null for none.</summary>
-    public long? FirstHeld => _held.Count > 0 ? _held[0].Message.SequenceNumber : null;
+    public long? FirstHeld => _held.Count > 0 ? _held[0].SequenceNumber : null;
 
     public void Hold(IEnumerable<ShuffleMessage> messages) =>
-        _held.AddRange(messages.Select(message => (message with { Rows = message.Rows.ToArray() }, services.Time.GetTimestamp())));
+        _held.AddRange(messages.Select(message => message with { Rows = message.Rows.ToArray() }));
 
     /// <summary>Removes all messages, oldest first.</summary>
     public List<ShuffleMessage> TakeAll() => Take(_ => true);
@@ -34,34 +33,34 @@ internal sealed class BarrierAligner(PartitionSession session, WorkerServices se
     {
         // A sender that has crashed sends its last commit again.
         var known = new HashSet<(int, long)>();
-        _held.RemoveAll(held => held.Message.Commit <= senders.GetValueOrDefault(held.Message.Source)?.Commit
-            || !known.Add((held.Message.Source, held.Message.Commit)));
+        _held.RemoveAll(held => held.Commit <= senders.GetValueOrDefault(held.Source)?.Commit || !known.Add((held.Source, held.Commit)));
+        // A message that only says that its sender is idle passes no barrier.
+        if (Take(message => message is { Idle: true, Rows.IsEmpty: true, Reference: null }) is [_, ..] idle) return (idle, true);
         if (_held.Count == 0) return ([], false);
-        var (now, oldest) = (services.Time.GetUtcNow(), _held.Min(held => held.Message.Progress?.Enqueued ?? 0));
-        var interval = IntervalOf(oldest, now);
-        // Only an idle message is not followed by another message of its sender, which would show that it was lost.
-        if (_held.Exists(held => held.Message.Idle) || Micros.Of(now) - oldest > Micros.Of(s_backlogAge)
-            || _held.Sum(held => (long)held.Message.Rows.Length) > MaxHeldBytes)
-            return (TakeAll(), false);
-
+        var (now, oldest) = (services.Time.GetUtcNow(), _held.Min(held => held.Progress?.Enqueued ?? 0));
+        var backlogEnd = Micros.Of(now - Barriers.MaxAge);
+        if (_held.Sum(held => (long)held.Rows.Length) > MaxHeldBytes) return (TakeAll(), false);
+        if (oldest < backlogEnd)
+            return (Take(message => !(message.Progress?.Enqueued >= backlogEnd)) is [_, ..] old ? old : TakeAll(), false);
         if (TryCut(senders) is { } aligned) return (aligned, true);
         // One writer that is joined with no other has a prefix at any point. It still waits for the other messages that end a cycle.
-        if (!session.Pace.NeedsBarriers && !_held.Exists(held => held.Message.EndsCycle))
-            return (session.Totals.IsDue ? TakeAll() : [], true);
+        if (!session.Pace.NeedsBarriers && !_held.Exists(held => held.EndsCycle)) return (session.Totals.IsDue ? TakeAll() : [], true);
+
+        var interval = IntervalOf();
         var busy = await BusySendersAsync(senders, interval, ct);
-        if (session.Totals.IsDue && busy.TrueForAll(sender => _held.TrueForAll(held => held.Message.Source == sender.Number)))
-            return (TakeAll(), true);
-        var barrier = Barriers.Last(busy.Select(sender => sender.Through).Append(Micros.Of(now)).Min(), interval);
-        if (oldest < barrier) return (Take(message => message.Progress!.Enqueued < barrier), true);
-        var paced = Barriers.AtLeast(session.Totals.Interval);
-        return services.Time.GetElapsedTime(_held[0].At) >= s_timeout + paced ? (TakeAll(), false) : ([], false);
+        var isOnlySender = session.Totals.IsDue && busy.TrueForAll(sender => _held.TrueForAll(held => held.Source == sender.Number));
+        var passed = busy.Select(sender => sender.Through).Append(Micros.Of(now)).Min();
+        var (required, last) =
+            (Barriers.NextRequired(oldest, interval, now), Barriers.Last(passed, Barriers.Stretch(interval, oldest, now)));
+        var end = isOnlySender || passed >= required ? required : last;
+        return (Take(message => message.Progress!.Enqueued < end), true);
     }
 
     // Null unless several senders cover one source partition. The view among them then sets the pace.
     private List<ShuffleMessage>? TryCut(IReadOnlyDictionary<int, SourceState> senders)
     {
         if (!session.Stream.Compiled.ReadsViews) return null;
-        var held = _held.ToLookup(one => one.Message.Source, one => one.Message);
+        var held = _held.ToLookup(message => message.Source);
         var numbers = senders.Keys.Union(held.Select(own => own.Key)).ToList();
         var stops = numbers.ConvertAll(List<IReadOnlyList<SourcePosition>> (number) =>
         [
@@ -76,22 +75,27 @@ internal sealed class BarrierAligner(PartitionSession session, WorkerServices se
         return Take(message => due.Contains((message.Source, message.Commit)));
     }
 
-    private TimeSpan IntervalOf(long oldest, DateTimeOffset now)
-    {
-        var ofSenders = _cycle is not null && _held.Exists(held => held.Message.EndsCycle) ? _cycle.Length : session.BarrierInterval;
-        return Barriers.Stretch(ofSenders > session.BarrierInterval ? ofSenders : session.BarrierInterval, oldest, now);
-    }
+    private TimeSpan IntervalOf() => _held.Exists(held => held.EndsCycle) && _cycle?.Length > session.BarrierInterval
+        ? _cycle.Length : session.BarrierInterval;
 
     // The senders that have events which no message has brought yet, and up to when their messages are complete.
     private async Task<List<(int Number, long Through)>> BusySendersAsync(
         IReadOnlyDictionary<int, SourceState> senders, TimeSpan interval, CancellationToken ct)
     {
         var busy = new List<(int, long)>();
-        foreach (var number in senders.Keys.Union(_held.Select(held => held.Message.Source)))
+        foreach (var number in senders.Keys.Union(_held.Select(held => held.Source)))
         {
-            var last = _held.FindLast(held => held.Message.Source == number).Message?.Progress
-                ?? senders.GetValueOrDefault(number)?.Progress;
-            if (last is not null && !await HasSentAllAsync(number, last, interval, ct)) busy.Add((number, last.Through));
+            var last = _held.FindLast(held => held.Source == number)?.Progress ?? senders.GetValueOrDefault(number)?.Progress;
+            if (last is null || await HasSentAllAsync(number, last, interval, ct))
+            {
+                _silent.Remove(number);
+                continue;
+            }
+
+            if (!_silent.TryGetValue(number, out var silent) || silent.Position != last.Position)
+                _silent[number] = silent = (last.Position, services.Time.GetTimestamp());
+            // A sender that fails, or whose instance has died, holds the others back only for some time.
+            if (services.Time.GetElapsedTime(silent.Since) < Barriers.Timeout + interval) busy.Add((number, last.Through));
         }
 
         return busy;
@@ -121,9 +125,9 @@ internal sealed class BarrierAligner(PartitionSession session, WorkerServices se
     {
         var waiting = new HashSet<int>();
         var parts = _held.ToLookup(held =>
-            !waiting.Contains(held.Message.Source) && (isDue(held.Message) || !waiting.Add(held.Message.Source)));
+            !waiting.Contains(held.Source) && (isDue(held) || !waiting.Add(held.Source)));
         _held.Clear();
         _held.AddRange(parts[false]);
-        return [.. parts[true].Select(held => held.Message)];
+        return [.. parts[true]];
     }
 }

@@ -76,7 +76,8 @@ internal sealed class ViewFollowers(StreamCatalog catalog, IObjectStore store, I
         var isFollowed = isSubscribed || readers.Above(stream).Count > 0 || stream.Compiled is { ReadsViews: true, IsShuffled: true };
         return new ViewPace(isFollowed, isUrgent, Barriers.AtMost(stream.Spec.Latency ?? usual))
         {
-            NeedsBarriers = stream.Definition.ShufflePartitions > 1 || readers.Above(stream).Exists(one => one.Spec.Joins.Count > 0),
+            NeedsBarriers = stream.Definition.ShufflePartitions > 1 || stream.Compiled is { ReadsViews: true, IsShuffled: true }
+                || readers.Above(stream).Exists(one => one.Spec.Joins.Count > 0),
         };
     }
 

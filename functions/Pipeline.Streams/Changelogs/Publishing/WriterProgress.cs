@@ -10,6 +10,18 @@ internal sealed record WriterProgress(IReadOnlyList<SourcePosition> Positions, l
 {
     /// <summary>The progress of a checkpoint that version 1.5 or an earlier one has written.</summary>
     public static WriterProgress Unknown { get; } = new([], 0, null);
+
+    /// <summary>Whether the hubs have no event beyond these positions.</summary>
+    public async Task<bool> CoversAllEventsAsync(IPartitionLog log, CancellationToken ct)
+    {
+        foreach (var (hub, partition, sequence) in Positions.Where(position => position.IsOfHub))
+        {
+            var range = await log.RangeAsync(hub, partition, ct);
+            if (range.Last > Math.Max(sequence, range.First - 1)) return false;
+        }
+
+        return true;
+    }
 }
 
 /// <summary>The last event of a source partition that a result covers.</summary>

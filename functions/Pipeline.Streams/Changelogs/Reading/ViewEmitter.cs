@@ -34,7 +34,8 @@ internal sealed class ViewEmitter(PartitionSession session, WorkerServices servi
     public async Task<bool> FollowClockAsync(WriterProgress? read, CancellationToken ct)
     {
         if (read?.Time is not { IsIdle: true, Clock: { } clock } || session.State.Keys == 0 || Query.IsTotal) return false;
-        if (!(Query.IsWindowed || session.IdleClock.IsDue) || !await HasReadAllAsync(read, ct)) return false;
+        // A writer that was idle may be paused or down, or have events on their way.
+        if (!(Query.IsWindowed || session.IdleClock.IsDue) || !await read.CoversAllEventsAsync(services.Log, ct)) return false;
         if (Query.IsWindowed)
         {
             var byClock = clock.EventTime - Micros.Of(clock.Delay) + Micros.Of(services.Time.GetUtcNow() - clock.Arrival);
@@ -90,16 +91,4 @@ internal sealed class ViewEmitter(PartitionSession session, WorkerServices servi
 
     private Task<bool> CloseAsync(long watermark, CancellationToken ct) =>
         session.CloseWindowsAsync(watermark, LatestRow ?? watermark, Intake.Watermark ?? Micros.Earliest, ct);
-
-    // A writer that was idle may be paused or down, or have events on their way.
-    private async Task<bool> HasReadAllAsync(WriterProgress read, CancellationToken ct)
-    {
-        foreach (var (hub, partition, sequence) in read.Positions.Where(position => position.IsOfHub))
-        {
-            var range = await services.Log.RangeAsync(hub, partition, ct);
-            if (range.Last > Math.Max(sequence, range.First - 1)) return false;
-        }
-
-        return true;
-    }
 }

@@ -19,6 +19,7 @@ internal sealed class ViewProcessor : IPartitionProcessor
     private readonly List<ViewReader> _readers;
     private readonly UpstreamTime _time;
     private readonly ViewEmitter _emitter;
+    private readonly CutChooser _cuts;
     private long? _steppedAt;
     private bool _isWithinStep;
 
@@ -30,6 +31,7 @@ internal sealed class ViewProcessor : IPartitionProcessor
         _readers = [.. sources.Select(source => new ViewReader(session, services, source))];
         _time = new UpstreamTime(session, services.Time);
         _emitter = new ViewEmitter(session, services, _readers, _time);
+        _cuts = new CutChooser(session, services);
     }
 
     private InputMode Mode => _readers[0].Mode;
@@ -103,14 +105,11 @@ internal sealed class ViewProcessor : IPartitionProcessor
         if (_isWithinStep) throw StateStore.Fenced(_session.Place);
         try
         {
-            var (heads, routes) = (new List<ViewHead>(), new List<ViewRoute?>());
-            foreach (var reader in _readers)
-            {
-                heads.Add(await reader.ReadHeadAsync(ct));
-                routes.Add(await _services.Router.FindAsync(heads[^1], reader.Position, ct));
-            }
-
-            var step = routes.Contains(null) ? null : ChooseStep(heads, routes!, isFlush);
+            var heads = new List<ViewHead>();
+            foreach (var reader in _readers) heads.Add(await reader.ReadHeadAsync(ct));
+            // A view that is far ahead of the others has the positions that they share only in its entries.
+            var step = await ChooseStepAsync(heads, isFlush, prefersTable: true, ct)
+                ?? (_readers.Count > 1 ? await ChooseStepAsync(heads, isFlush, prefersTable: false, ct) : null);
             await StepAsync(heads, step, isFlush, ct);
             return heads;
         }
@@ -120,37 +119,39 @@ internal sealed class ViewProcessor : IPartitionProcessor
         }
     }
 
-    // A view that is joined with others stops at each barrier that it passes, as the other views above its sources do.
-    private List<Move>? ChooseStep(List<ViewHead> heads, List<ViewRoute> routes, bool isFlush)
+    private async Task<List<Move>?> ChooseStepAsync(List<ViewHead> heads, bool isFlush, bool prefersTable, CancellationToken ct)
     {
-        var writers = routes.SelectMany(route => route.Writers).ToList();
-        if (ConsistentCut.Find(writers) is not { } latest) return null;
-        var toLatest = MovesTo(latest);
-        if (isFlush || !_session.Pace.NeedsBarriers || Read is null) return toLatest;
-        var barrier = Barriers.Last(latest.Max(stop => stop.Progress!.Enqueued), _session.BarrierInterval);
-        if (ConsistentCut.Find(writers, barrier) is not { } before || before.SequenceEqual(latest)
-            || before.Max(stop => stop.Progress!.Enqueued) <= Read.Enqueued)
-            return toLatest;
-        _worker.FlushLater();
-        return MovesTo(before);
-
-        List<Move> MovesTo(List<ChangelogEntry> stops)
+        var routes = new List<ViewRoute>();
+        foreach (var (reader, head) in _readers.Zip(heads))
         {
-            var (moves, first) = (new List<Move>(), 0);
-            foreach (var (reader, head, route) in _readers.Zip(heads, routes))
-            {
-                var own = stops.GetRange(first, route.Writers.Count);
-                first += own.Count;
-                moves.Add(new Move(reader, head, route.PositionAt(own), own, own.ConvertAll(stop => reader.TimeOf(head, stop))));
-            }
-
-            return moves;
+            if (await _services.Router.FindAsync(head, reader.Position, prefersTable, ct) is not { } route) return null;
+            routes.Add(route);
         }
+
+        var writers = routes.SelectMany(route => route.Writers).ToList();
+        var stops = isFlush || !_session.Pace.NeedsBarriers || Read is null ? ConsistentCut.Find(writers)
+            : await _cuts.ChooseAsync(writers, IsRead, Read.Enqueued, ct);
+        if (stops is null) return null;
+        if (_session.Pace.NeedsBarriers && !stops.SequenceEqual(ConsistentCut.Find(writers)!)) _worker.FlushLater();
+        var (moves, first) = (new List<Move>(), 0);
+        foreach (var (reader, head, route) in _readers.Zip(heads, routes))
+        {
+            var own = stops.GetRange(first, route.Writers.Count);
+            first += own.Count;
+            moves.Add(new Move(reader, head, route.PositionAt(own), own, own.ConvertAll(stop => reader.TimeOf(head, stop))));
+        }
+
+        return moves;
     }
+
+    private bool IsRead(WriterRoute writer, ChangelogEntry entry) =>
+        _readers.Exists(reader => StreamingViews.StreamOf(reader.View) == writer.Place.Stream
+            && reader.Position.Of(writer.Place)?.Commit >= entry.Commit);
 
     private async Task StepAsync(List<ViewHead> heads, List<Move>? moves, bool isFlush, CancellationToken ct)
     {
         var hasMoved = moves?.Exists(move => !move.Target.IsAt(move.Reader.Position)) == true;
+        _session.Alignment.Note(isWaiting: !hasMoved && _readers.Zip(heads).Any(view => IsBehind(view.First, view.Second)));
         var covered = isFlush && moves is not null ? CoveredBy(moves) : null;
         var rowsBefore = _readers.Sum(reader => reader.Intake.Counters.Events);
         if (hasMoved)

@@ -23,11 +23,16 @@ internal sealed record WriterRoute(StreamPlace Place, long InTable, IReadOnlyLis
 internal sealed class ViewRouter(ChangelogStore store, ViewTables tables)
 {
     // Further behind, the table has the same changes in far fewer files.
-    private const int MaxEntries = 256;
+    private const int FarBehind = 256;
+    private const int MaxEntries = 1_024;
 
     /// <summary>The route; null while the view's checkpoints show none.</summary>
+    /// <param name="head">The view.</param>
+    /// <param name="from">The reader's position.</param>
+    /// <param name="prefersTable">Whether a reader that is far behind skips to the table's latest version.</param>
+    /// <param name="ct">Cancels the reads.</param>
     /// <exception cref="UntrackedRowsException">The position is not one of this view.</exception>
-    public async Task<ViewRoute?> FindAsync(ViewHead head, ViewPosition from, CancellationToken ct)
+    public async Task<ViewRoute?> FindAsync(ViewHead head, ViewPosition from, bool prefersTable, CancellationToken ct)
     {
         if (head.Writers.Count == 0 || from.Generation > head.Writers[0].Place.Generation) return null;
         foreach (var writer in head.Writers.Where(writer => from.Of(writer.Place)?.Commit > writer.Commit))
@@ -39,9 +44,9 @@ internal sealed class ViewRouter(ChangelogStore store, ViewTables tables)
         var writers = new List<WriterRoute>();
         foreach (var writer in head.Writers)
         {
-            if (from.Of(writer.Place) is not { } own || writer.Commit - own.Commit > MaxEntries) break;
+            if (from.Of(writer.Place) is not { } own || (prefersTable && writer.Commit - own.Commit > FarBehind)) break;
             var run = await RunAsync(writer, own.Commit, ct);
-            if ((run is [.., var last] ? last.Commit : own.Commit) < writer.InTable) break;
+            if ((run is [.., var last] ? last.Commit : own.Commit) < Math.Min(writer.InTable, own.Commit + MaxEntries)) break;
             writers.Add(new WriterRoute(writer.Place, own.InTable, run.FindAll(entry => entry.Progress is not null)));
         }
 
@@ -86,7 +91,7 @@ internal sealed class ViewRouter(ChangelogStore store, ViewTables tables)
     // The entry of a commit, if it is retained, and those after it as far as they have their changes.
     private async Task<List<ChangelogEntry>> RunAsync(WriterHead writer, long commit, CancellationToken ct)
     {
-        var archived = await store.ReadAsync(writer.Place, commit, Math.Min(writer.Tail[0].Commit - 1, commit + Changelog.MaxEntries), ct);
+        var archived = await store.ReadAsync(writer.Place, commit, Math.Min(writer.Tail[0].Commit - 1, commit + MaxEntries), ct);
         var entries = archived.Concat(writer.Tail).ToList();
         var later = entries.Where(entry => entry.Commit > commit)
             .TakeWhile((entry, index) => entry.Commit == commit + 1 + index && entry.Kind == EntryKind.Published);

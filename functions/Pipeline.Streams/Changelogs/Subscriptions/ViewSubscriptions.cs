@@ -113,7 +113,7 @@ internal sealed class ViewSubscriptions(
     private async Task<ViewPosition?> FindCutAsync(ViewHead head, ViewPosition from, CancellationToken ct)
     {
         AccessContext.Leave();
-        return await router.FindAsync(head, from, ct) is { } route && ConsistentCut.Find(route.Writers) is { } stops
+        return await router.FindAsync(head, from, prefersTable: true, ct) is { } route && ConsistentCut.Find(route.Writers) is { } stops
             ? route.PositionAt(stops) : null;
     }
 

@@ -47,15 +47,15 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         ],
     ];
 
-    private readonly LiveViewBed _live = new(Partitions);
+    private LiveViewBed Live { get; } = new(Partitions);
     private readonly long[] _balances = new long[12];
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(TestTier.Seed(0), TestTier.Count(5, 15))];
 
-    public Task InitializeAsync() => _live.DefineSourceAsync(JsonNode.Parse(
+    public Task InitializeAsync() => Live.DefineSourceAsync(JsonNode.Parse(
         """{ "hub": "trades", "columns": { "payer": "BIGINT", "payee": "BIGINT", "amount": "BIGINT" } }""")!.AsObject());
 
-    public async Task DisposeAsync() => await _live.DisposeAsync();
+    public async Task DisposeAsync() => await Live.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -63,19 +63,19 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
     {
         var random = new Random(seed);
         await DefineAsync(s_banks[seed % s_banks.Length]);
-        await _live.DefineViewAsync("books", "select coalesce(sum(amount), 0)::bigint as off from balances");
-        await _live.DefineAlertAsync("books", "off <> 0");
-        var (copy, slow) = (new ViewCopy(_live, "balances"), new ViewCopy(_live, "balances"));
+        await Live.DefineViewAsync("books", "select coalesce(sum(amount), 0)::bigint as off from balances");
+        await Live.DefineAlertAsync("books", "off <> 0");
+        var (copy, slow) = (new ViewCopy(Live, "balances"), new ViewCopy(Live, "balances"));
 
         for (var step = 0; step < TestTier.Count(30, 150); step++)
         {
-            if (step % 50 == 20) await _live.KillAfterAsync(random.Next(12), StepAsync);
+            if (step % 50 == 20) await Live.KillAfterAsync(random.Next(12), StepAsync);
             await StepAsync();
             await copy.CatchUpAsync(() => Assert.Equal(0, Sum(copy)));
             if (step % 15 == 5) await slow.CatchUpAsync(() => Assert.Equal(0, Sum(slow)));
         }
 
-        for (var second = 0; second < 6; second++) await _live.RunSecondAsync();
+        for (var second = 0; second < 6; second++) await Live.RunSecondAsync();
         foreach (var subscriber in (ViewCopy[])[copy, slow])
         {
             await subscriber.CatchUpAsync(() => Assert.Equal(0, Sum(subscriber)));
@@ -83,14 +83,14 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
             Assert.Equal(1, subscriber.Resets);
         }
 
-        Assert.Empty(await _live.Host.Get<AlertStore>().LatestAsync("books", 10, default));
+        Assert.Empty(await Live.Host.Get<AlertStore>().LatestAsync("books", 10, default));
 
         async Task StepAsync()
         {
             for (var events = random.Next(3); events > 0; events--) Transfer(random, random.Next(Partitions));
-            _live.Bed.Time.Advance(TimeSpan.FromMilliseconds(random.Next(10) == 0 ? 2_500 : random.Next(80)));
-            for (var deliveries = random.Next(8); deliveries > 0; deliveries--) await _live.DeliverSomeAsync(random);
-            if (random.Next(4) == 0) await _live.Host.TickAsync();
+            Live.Bed.Time.Advance(TimeSpan.FromMilliseconds(random.Next(10) == 0 ? 2_500 : random.Next(80)));
+            for (var deliveries = random.Next(8); deliveries > 0; deliveries--) await Live.DeliverSomeAsync(random);
+            if (random.Next(4) == 0) await Live.Host.TickAsync();
         }
     }
 
@@ -105,22 +105,85 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         const int Rounds = 16;
         var random = new Random(TestTier.Seed(1));
         await DefineAsync(s_banks[bank]);
-        var (copy, states) = (new ViewCopy(_live, "balances"), new HashSet<string>());
+        var (copy, states) = (new ViewCopy(Live, "balances"), new HashSet<string>());
         await copy.CatchUpAsync();
-        await _live.TickAsync();
-        var version = (await _live.TableAsync("balances")).Version;
+        await Live.TickAsync();
+        var version = (await Live.TableAsync("balances")).Version;
 
         for (var round = 0; round < Rounds; round++)
         {
             for (var partition = 0; partition < Partitions; partition++) Transfer(random, partition);
-            await _live.DeliverAfterAsync(TimeSpan.FromMilliseconds(130), beforeShuffle: () => Transfer(random, round % Partitions));
-            await _live.Host.TickAsync();
+            await Live.DeliverAfterAsync(TimeSpan.FromMilliseconds(130), beforeShuffle: () => Transfer(random, round % Partitions));
+            await Live.Host.TickAsync();
             await copy.CatchUpAsync(() => states.Add($"{Sum(copy)}: {string.Join(' ', copy.Rows)}"));
         }
 
         Assert.All(states, state => Assert.StartsWith("0: ", state, StringComparison.Ordinal));
         Assert.InRange(states.Count, Rounds / 3, int.MaxValue);
-        Assert.InRange((await _live.TableAsync("balances")).Version - version, 0, 3 * Partitions);
+        Assert.InRange((await Live.TableAsync("balances")).Version - version, 0, 3 * Partitions);
+    }
+
+    // Each partition lags by its own amount, as on an overloaded machine. The join's inputs then meet only at the required barriers.
+    [Theory]
+    [InlineData(1)]
+    [LongData(0)]
+    [LongData(4)]
+    public async Task Join_OfViewsWhosePartitionsAlwaysLag_KeepsAdvancing(int bank)
+    {
+        var random = new Random(TestTier.Seed(1));
+        await DefineAsync(s_banks[bank]);
+        var (copy, states) = (new ViewCopy(Live, "balances"), new HashSet<string>());
+        await copy.CatchUpAsync();
+        await Live.TickAsync();
+
+        for (var second = 0; second < 40; second++)
+        {
+            for (var partition = 0; partition < Partitions; partition++)
+            {
+                Live.Bed.Time.Advance(TimeSpan.FromSeconds(1) / Partitions);
+                Transfer(random, partition);
+            }
+
+            await Live.DeliverWithLagAsync(random, maxEvents: 5);
+            await Live.Host.TickAsync();
+            await copy.CatchUpAsync(() => states.Add($"{Sum(copy)}: {string.Join(' ', copy.Rows)}"));
+        }
+
+        Assert.All(states, state => Assert.StartsWith("0: ", state, StringComparison.Ordinal));
+        Assert.InRange(states.Count, 6, int.MaxValue);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public async Task Join_WithAPausedView_WaitsWithAnAlarm_UntilThatViewResumes(int bank)
+    {
+        var random = new Random(TestTier.Seed(1));
+        await DefineAsync(s_banks[bank]);
+        await PassAsync(steps: 2);
+        await Live.Host.Streams.SetStatusAsync("credits", StreamStatus.Paused, default);
+        await PassAsync(steps: 6);
+        var alarms = (await Live.Host.StateAsync("balances")).Alarms;
+        Assert.Equal([StreamAlarm.WaitingForView], alarms.Select(alarm => alarm.Kind).Distinct());
+        Assert.Equal(0, (await Live.ReadAsync("balances", "amount")).Sum(amount => long.Parse(amount, provider: null)));
+
+        await Live.Host.Streams.SetStatusAsync("credits", StreamStatus.Running, default);
+        for (var second = 0; second < 12; second++) await Live.RunSecondAsync();
+
+        Assert.Empty((await Live.Host.StateAsync("balances")).Alarms);
+        var copy = new ViewCopy(Live, "balances");
+        await copy.CatchUpAsync();
+        Assert.Equal(_balances, _balances.Select((_, account) => Sum(copy, account)));
+
+        async Task PassAsync(int steps)
+        {
+            for (; steps > 0; steps--)
+            {
+                Transfer(random, steps % Partitions);
+                await Live.DeliverAfterAsync(TimeSpan.FromSeconds(10));
+                await Live.TickAsync();
+            }
+        }
     }
 
     private static long Sum(ViewCopy copy, int? account = null) =>
@@ -131,7 +194,7 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         foreach (var (name, query, key) in views)
         {
             history.WriteLine($"{name}, key {key}: {query}");
-            await _live.DefineViewAsync(name, query, key);
+            await Live.DefineViewAsync(name, query, key);
         }
     }
 
@@ -140,6 +203,6 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         var (payer, payee, amount) = (random.Next(_balances.Length), random.Next(_balances.Length), random.Next(1, 100));
         _balances[payer] -= amount;
         _balances[payee] += amount;
-        _live.Bed.Hubs.Append("trades", partition, $$"""{"payer": {{payer}}, "payee": {{payee}}, "amount": {{amount}}}""");
+        Live.Bed.Hubs.Append("trades", partition, $$"""{"payer": {{payer}}, "payee": {{payee}}, "amount": {{amount}}}""");
     }
 }

@@ -12,12 +12,12 @@ public sealed class PublishingTests : IAsyncLifetime
     private const string Rows = "select k, v from s";
     private const string Totals = "select k, sum(v)::bigint as v from s group by k";
 
-    private readonly LiveViewBed _live = new(partitions: 1);
+    private LiveViewBed Live { get; } = new(partitions: 1);
     private int _sent;
 
-    public Task InitializeAsync() => _live.DefineSourceAsync();
+    public Task InitializeAsync() => Live.DefineSourceAsync();
 
-    public async Task DisposeAsync() => await _live.DisposeAsync();
+    public async Task DisposeAsync() => await Live.DisposeAsync();
 
     [Theory]
     [InlineData(Rows, null)]
@@ -29,9 +29,9 @@ public sealed class PublishingTests : IAsyncLifetime
         Assert.NotEqual(await TableAsync(), Show(copy));
 
         // The subscriber's lease ends, so the view publishes none of these events.
-        _live.Bed.Time.Advance(TimeSpan.FromMinutes(5));
+        Live.Bed.Time.Advance(TimeSpan.FromMinutes(5));
         await SendAsync(events: 3);
-        await _live.FlushAsync("v");
+        await Live.FlushAsync("v");
         await copy.CatchUpAsync();
 
         Assert.Equal(await TableAsync(), Show(copy));
@@ -44,9 +44,9 @@ public sealed class PublishingTests : IAsyncLifetime
         var copy = await FollowAsync(Rows, null, events: 5);
         await SendAsync(events: 2);
 
-        await _live.DefineViewAsync("v", "select k, -v as v from s");
+        await Live.DefineViewAsync("v", "select k, -v as v from s");
         await SendAsync(events: 2);
-        await _live.FlushAsync("v");
+        await Live.FlushAsync("v");
         await copy.CatchUpAsync();
 
         Assert.Equal(9, copy.Rows.Count);
@@ -75,25 +75,25 @@ public sealed class PublishingTests : IAsyncLifetime
         await FollowAsync(Rows, null, events: 40);
         Assert.NotEmpty(await ChangelogFilesAsync());
 
-        await _live.Host.Subjects.EraseAsync("v", new DataSubject([new SubjectKey("k", "key1")]), default);
+        await Live.Host.Subjects.EraseAsync("v", new DataSubject([new SubjectKey("k", "key1")]), default);
 
         Assert.Empty(await ChangelogFilesAsync());
-        var head = (await _live.Host.Get<ViewHeads>().FindAsync("v", default))!;
+        var head = (await Live.Host.Get<ViewHeads>().FindAsync("v", default))!;
         var published = new ChangeSplit(new([], [.. head.Writers[0].Tail.SelectMany(entry => entry.Blobs())]), SplitFiles.None);
-        var keys = await _live.Host.Get<Changelog>().ReadAsync(head.Table, published, new(["k"], "k"), (0, 100), default).SingleAsync();
+        var keys = await Live.Host.Get<Changelog>().ReadAsync(head.Table, published, new(["k"], "k"), (0, 100), default).SingleAsync();
         Assert.Equal(["key0", "key2"], keys.Select(row => row.Json).Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]
     public async Task Cursor_OfAnEarlierVersion_GoesOnWithTheChangesSinceItsVersion()
     {
-        await _live.DefineViewAsync("v", Rows);
+        await Live.DefineViewAsync("v", Rows);
         await SendAsync(events: 2);
-        await _live.FlushAsync("v");
-        var table = await _live.TableAsync("v");
+        await Live.FlushAsync("v");
+        var table = await Live.TableAsync("v");
         var stored = $"{RecordFingerprint.Of(table.Metadata.Id + table.Metadata.SchemaString).Hash}.{table.Version}.{table.Version}.0.0";
         await SendAsync(events: 1);
-        await _live.FlushAsync("v");
+        await Live.FlushAsync("v");
 
         var page = await ReadAsync(stored);
 
@@ -126,13 +126,13 @@ public sealed class PublishingTests : IAsyncLifetime
     [InlineData("2s", 1, 20)]
     public async Task Latency_OfAFollowedView_DecidesHowOftenItWrites(string? latency, int least, int most)
     {
-        await _live.DefineViewAsync("v", Rows, latency is null ? [] : new JsonObject { ["latency"] = latency });
-        var copy = new ViewCopy(_live, "v");
+        await Live.DefineViewAsync("v", Rows, latency is null ? [] : new JsonObject { ["latency"] = latency });
+        var copy = new ViewCopy(Live, "v");
         await copy.CatchUpAsync();
         var writes = 0;
-        _live.Bed.Store.After = call => Task.FromResult(Interlocked.Add(ref writes, call.Method == "PUT" ? 1 : 0));
+        Live.Bed.Store.After = call => Task.FromResult(Interlocked.Add(ref writes, call.Method == "PUT" ? 1 : 0));
 
-        for (var second = 0; second < 10; second++) await _live.RunSecondAsync(() => _live.Send(0, "a", _sent++));
+        for (var second = 0; second < 10; second++) await Live.RunSecondAsync(() => Live.Send(0, "a", _sent++));
 
         Assert.InRange(writes, least, most);
         await copy.CatchUpAsync();
@@ -141,21 +141,21 @@ public sealed class PublishingTests : IAsyncLifetime
 
     private static List<string> Show(ViewCopy copy) => [.. copy.Rows.Select(row => $"{row[0]} {row[1]}").Order(StringComparer.Ordinal)];
 
-    private Task<List<string>> TableAsync() => _live.ReadAsync("v", "concat_ws(' ', k, v)");
+    private Task<List<string>> TableAsync() => Live.ReadAsync("v", "concat_ws(' ', k, v)");
 
     private async Task<List<string>> ChangelogFilesAsync() =>
-        (await _live.Bed.ListAsync(StateStore.Container)).FindAll(path => path.StartsWith("v/changes/", StringComparison.Ordinal));
+        (await Live.Bed.ListAsync(StateStore.Container)).FindAll(path => path.StartsWith("v/changes/", StringComparison.Ordinal));
 
     private async Task<ViewChanges> ReadAsync(string? cursor, params string[] matches) =>
-        await _live.Host.Get<ViewSubscriptions>().ReadAsync(
+        await Live.Host.Get<ViewSubscriptions>().ReadAsync(
             "v", new(cursor is null ? null : ChangeCursor.Parse(cursor), ChangeFilter.Parse(matches), 100, TimeSpan.Zero), default);
 
     private async Task<ViewCopy> FollowAsync(string query, string? key, int events)
     {
-        await _live.DefineViewAsync("v", query, key);
-        var copy = new ViewCopy(_live, "v");
+        await Live.DefineViewAsync("v", query, key);
+        var copy = new ViewCopy(Live, "v");
         await copy.CatchUpAsync();
-        await _live.TickAsync();
+        await Live.TickAsync();
         await SendAsync(events);
         await copy.CatchUpAsync();
         return copy;
@@ -166,15 +166,15 @@ public sealed class PublishingTests : IAsyncLifetime
     {
         for (; events > 0; events--, _sent++)
         {
-            _live.Bed.Time.Advance(TimeSpan.FromMilliseconds(250));
-            _live.Send(0, $"key{_sent % 3}", _sent);
-            await _live.DeliverAfterAsync(TimeSpan.Zero);
+            Live.Bed.Time.Advance(TimeSpan.FromMilliseconds(250));
+            Live.Send(0, $"key{_sent % 3}", _sent);
+            await Live.DeliverAfterAsync(TimeSpan.Zero);
         }
     }
 
     private async Task PassAsync(TimeSpan time)
     {
-        _live.Bed.Time.Advance(time);
-        await _live.TickAsync();
+        Live.Bed.Time.Advance(time);
+        await Live.TickAsync();
     }
 }

@@ -93,6 +93,19 @@ internal sealed class LiveViewBed(int partitions = 4, bool hasLeases = false, Ac
         next[partition] += events.Count;
     }
 
+    /// <summary>Delivers each partition's events apart from its last few, and then the shuffle's messages.</summary>
+    public async Task DeliverWithLagAsync(Random random, int maxEvents)
+    {
+        for (var partition = 0; partition < partitions; partition++)
+        {
+            var (first, end) = (_delivered[partition], Bed.Hubs.Log("trades", partition).Count - random.Next(1, maxEvents + 1));
+            if (end > first) await Host.DeliverAtOnceAsync(partition, first, end - first);
+            _delivered[partition] = Math.Max(first, end);
+        }
+
+        await ShuffleAsync();
+    }
+
     /// <summary>Runs steps until the host has died at one of its next writes, and starts another host.</summary>
     public async Task KillAfterAsync(int writes, Func<Task> step)
     {
