@@ -223,6 +223,17 @@ public sealed class StreamVerbTests : IAsyncLifetime, IDisposable
         Assert.Equal((5, "error: There is no stream 'vwp'. Did you mean 'vwap'?\n"), await RunAsync("stream", "vwp") is var run ? (run.ExitCode, run.Error) : default);
     }
 
+    [Fact]
+    public async Task Alerts_OfAnUnknownName_AreAnError()
+    {
+        _app.On("GET /api/streams/vwp/alerts?top=20", """{"name":"vwp","alerts":[]}""");
+        _app.OnProblem("GET /api/streams/vwp/state", 404, "not-found", "There is no stream 'vwp'.");
+
+        var run = await RunAsync("stream", "alerts", "vwp");
+
+        Assert.Equal((5, "error: There is no stream 'vwp'.\n"), (run.ExitCode, run.Error));
+    }
+
     private void Answer()
     {
         _app.On("GET /api/streams/vwap/state", State);

@@ -21,7 +21,10 @@ internal sealed class StreamAlertsCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         await using var app = await context.ConnectAsync();
-        var alerts = await app.Client.GetStreamAlertsAsync(parsed.GetRequiredValue(_name), parsed.GetValue(_top) ?? UsualTop, context.Interrupted);
+        var name = parsed.GetRequiredValue(_name);
+        var alerts = await app.Client.GetStreamAlertsAsync(name, parsed.GetValue(_top) ?? UsualTop, context.Interrupted);
+        // Alerts outlive their stream, so their route accepts any name. The route of the state rejects an unknown name.
+        if (alerts.Alerts.Count == 0) await app.Client.GetStreamStateAsync(name, context.Interrupted);
         context.AnswerList(alerts, CliJson.Readable.StreamAlerts, StreamText.WriteCsv, StreamText.Table(alerts), none: "There are no alerts.");
     }
 }
