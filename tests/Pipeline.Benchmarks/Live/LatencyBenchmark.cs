@@ -18,6 +18,7 @@ internal sealed class LatencyBenchmark : IBenchmark
         var (figures, table) = (new Figures(), new MarkdownTable("from a post to", "median, ms", "99th percentile, ms"));
         var (warmUp, measured) = run.Quick ? (50, 100) : (150, 600);
         var settings = new Dictionary<string, string> { ["PipelineWebhookHosts"] = "127.0.0.1" };
+        await using var cluster = run.Quick ? null : await LocalCluster.StartAsync(cancellationToken);
         using (var folder = new TemporaryFolder())
         {
             await using var app = await ServedApp.StartAsync(Path.Combine(folder.Path, "app"), null, cancellationToken, settings);
@@ -25,9 +26,8 @@ internal sealed class LatencyBenchmark : IBenchmark
             Report("one process", "", await new LatencyProbe(http, http, "bids").MeasureAsync(warmUp, measured, cancellationToken));
         }
 
-        if (!run.Quick)
+        if (cluster is not null)
         {
-            await using var cluster = await LocalCluster.StartAsync(cancellationToken);
             var storage = cluster.Through(new RequestCounter(), s_storageLatency);
             var first = await cluster.AddAsync("first", "worker", storage, null, cancellationToken, settings);
             var second = await cluster.AddAsync("second", "worker", storage, null, cancellationToken, settings);
