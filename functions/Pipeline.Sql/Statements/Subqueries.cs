@@ -4,7 +4,7 @@ namespace Pipeline.Sql;
 internal sealed class Subqueries
 {
     private readonly string _query;
-    private readonly List<Cte> _ctes = [];
+    private readonly List<CteText> _ctes = [];
     private readonly int _mainStart;
 
     public Subqueries(string query)
@@ -12,9 +12,8 @@ internal sealed class Subqueries
         _query = query;
         var tokens = new SqlTokens(query);
         // Deeper CTEs could hide the name of a table.
-        var withs = SqlTokens.Spans(query).Count(span => NameScope.Same(query[span.Start..span.End], "WITH"));
-        if (withs > (tokens.At("WITH") ? 1 : 0) || tokens.At("WITH RECURSIVE")) return;
-        if (tokens.Accept("WITH")) _ctes = tokens.Items(() => ReadCte(tokens));
+        if (NestedCtes.Exist(query) || tokens.At("WITH RECURSIVE")) return;
+        _ctes = CteText.ReadAll(tokens);
         _mainStart = tokens.NextOffset;
         All = [.. _ctes.Select(cte => cte.Body).Concat(DerivedTables(query)).OrderBy(body => body.End.Value)];
     }
@@ -32,37 +31,18 @@ internal sealed class Subqueries
         return rest.WithCtes(rest._query[rest._mainStart..], rest._ctes);
     }
 
-    private static Cte ReadCte(SqlTokens tokens)
-    {
-        var (start, name) = (tokens.NextOffset, tokens.Name("a name"));
-        if (tokens.At("(")) tokens.List(tokens.ColumnName);
-        tokens.Until("AS", "(");
-        var body = ReadBody(tokens);
-        return new Cte(name, start..tokens.Offset, body);
-    }
-
-    private static Range ReadBody(SqlTokens tokens)
-    {
-        tokens.Expect("(");
-        var start = tokens.NextOffset;
-        tokens.Until("a query");
-        var end = tokens.Offset;
-        tokens.Expect(")");
-        return start..end;
-    }
-
     private static IEnumerable<Range> DerivedTables(string query)
     {
         for (var tokens = new SqlTokens(query); !tokens.AtEnd; tokens.Skip())
         {
             if (tokens.Peek(-1) is not ("FROM" or "JOIN" or ",") || !(tokens.At("( SELECT") || tokens.At("( FROM"))) continue;
-            var body = ReadBody(tokens);
+            var body = CteText.ReadBody(tokens);
             tokens.MoveTo(body.Start.Value);
             yield return body;
         }
     }
 
-    private string WithCtes(string main, List<Cte> visible)
+    private string WithCtes(string main, List<CteText> visible)
     {
         var (read, needed) = (StreamQueryText.Tables(main).ToHashSet(StringComparer.OrdinalIgnoreCase), new List<string>());
         foreach (var cte in visible.AsEnumerable().Reverse().Where(cte => read.Contains(cte.Name)))
@@ -73,6 +53,4 @@ internal sealed class Subqueries
 
         return needed.Count == 0 ? main : $"WITH {string.Join(",\n", needed)}\n{main}";
     }
-
-    private sealed record Cte(string Name, Range Whole, Range Body);
 }

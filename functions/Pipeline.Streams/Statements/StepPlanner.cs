@@ -33,7 +33,7 @@ internal sealed class StepPlanner(ViewInputPlanner views, PartStore store)
     public async Task<List<NamedStreamPart>> PlanAsync(
         string name, IReadOnlyDictionary<string, ViewDefinition> parts, StreamPart? replaced, CancellationToken ct)
     {
-        var query = await CrossWindowRewriter.RewriteAsync(parts[name].Query, ct);
+        var query = await CrossWindowRewriter.RewriteAsync(NestedCtes.Hoist(parts[name].Query, MaxSubqueries), ct);
         if (replaced?.FinalStep is { } before)
         {
             return await TryCutAsync(name, query, parts.ToDictionary(), ct) is { } again && again.Count == before.Steps.Count + 1

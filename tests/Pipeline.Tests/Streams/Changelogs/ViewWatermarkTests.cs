@@ -136,6 +136,7 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
 
     [Theory]
     [InlineData($"with bars as ({Bars}) {Moves}", 1)]
+    [InlineData($"with moves as (with bars as ({Bars}) {Moves}) from moves", 1)]
     [LongData($"select k, max(d) from (from ({Bars}) select k, n - lag(n) over (partition by k order by window_start) d) group by k", 2)]
     [LongData("""
         with known as (select nullif(k, '0') as k, n, t from ticks), held as (select k, sum(n) as n from known group by k)
