@@ -37,8 +37,14 @@ internal sealed class ViewInputPlanner(StreamCompiler compiler, StreamService st
         if (mayFollowWatermarks && await WithWatermarksAsync(name, parts, inputs, lower, ct) is { } timed) return timed;
 
         var (query, error) = await TryCompileAsync(name, parts, inputs, ct);
-        // A timeout would fire at once over inlined or changing rows too.
-        if (error?.Faults[0].Code == ErrorCodes.NotSupported) throw error;
+        if (error?.Faults[0].Code == ErrorCodes.NotSupported)
+        {
+            // A timeout would fire at once over changing rows too. Only the watermarks of the sources can still make it wait.
+            if (readsViews || await TryInlineAsync(name, parts, ct) is not { HasHistory: true }) throw error;
+            await EnsureRowsAreReproducibleAsync(name, parts, ct);
+            return null;
+        }
+
         // Over a changing table, the planner stores all rows for any query.
         var changing = inputs.ConvertAll(input => input with { IsAppendOnly = false });
         if (running is not null && !readsViews)
