@@ -27,6 +27,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private readonly BarrierAligner _aligner = new(session, services);
     private readonly long _firstCommit = session.State.Commit;
     private IReadOnlyList<int>? _senders;
+    private bool _hasReadBack;
     private long _uncommittedBytes;
     private StreamCounters _counters = session.State.Counters;
     private DateTimeOffset? _wokeAt = session.State.WokeAt;
@@ -38,6 +39,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         await session.RefreshPaceAsync(hasEvents: true, cancellationToken);
         if (session.Pace.IsFollowed && !isBehind)
         {
+            await ReadBackAsync(messages, cancellationToken);
             _aligner.Hold([.. _held.Take(), .. messages]);
             await FlushAsync(cancellationToken);
             return;
@@ -62,6 +64,17 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
 
         if (_aligner.FirstHeld is not null)
             worker.FlushLater();
+    }
+
+    // The last owner may have held messages, which are not delivered again. No checkpoint may pass those messages.
+    private async Task ReadBackAsync(IReadOnlyList<ShuffleMessage> delivered, CancellationToken ct)
+    {
+        if (_hasReadBack || delivered.Count == 0) return;
+        _hasReadBack = true;
+        var (first, last) = (session.State.LastSequence + 1, delivered[0].SequenceNumber - 1);
+        if (first > last) return;
+        await CountSendersAsync(ct);
+        await CatchUpAsync(first, last, ct);
     }
 
     private async Task CommitMessagesAsync(List<ShuffleMessage> messages, bool isBehind, CancellationToken cancellationToken)
@@ -325,7 +338,12 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private async Task CatchUpAsync(long first, long last, CancellationToken cancellationToken)
     {
         await foreach (var messages in ShuffleMessage.ReadAsync(session.Place, first, last, services, cancellationToken))
+        {
+            // A message that was held and then lost can lie before the checkpoint's position.
+            if (LastBeforeGap(messages, isBehind: false) is { } known && known + 1 < first)
+                await CatchUpAsync(known + 1, messages[^1].SequenceNumber, cancellationToken);
             await TakeAsync(messages, cancellationToken);
+        }
     }
 
     /// <summary>The last message that was taken before one that is missing; null where none is.</summary>

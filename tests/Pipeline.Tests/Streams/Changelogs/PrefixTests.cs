@@ -59,6 +59,7 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [LongData(641667342)] // The kill loses a message that a shuffle partition holds for a barrier.
     public async Task Balances_InAnyOrderOfDeliveriesAndWithAKill_AlwaysAddUpToZero(int seed)
     {
         var random = new Random(seed);
