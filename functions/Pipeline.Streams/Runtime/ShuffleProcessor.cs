@@ -337,6 +337,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <summary>Reads this stream's messages from the hub's log.</summary>
     private async Task CatchUpAsync(long first, long last, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         await foreach (var messages in ShuffleMessage.ReadAsync(session.Place, first, last, services, cancellationToken))
         {
             // A message that was held and then lost can lie before the checkpoint's position.
