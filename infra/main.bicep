@@ -91,7 +91,7 @@ param alwaysReady string = ''
 @description('Run streams, from event hubs or Kafka. auto runs them if there is an input hub.')
 param streams 'auto' | 'true' | 'false' = 'auto'
 
-@description('Scale streams out by the triggers of their hubs. If false, one instance runs them all, which costs a small flow less.')
+@description('Scale streams out by the triggers of their hubs. If false, one instance runs them all in rounds, which costs a small flow less.')
 param streamScaleOut 'true' | 'false' = 'true'
 
 @description('Comma-separated input hubs for streams, at most four, or none.')

@@ -74,8 +74,11 @@ public partial class PipelineClient
         {
             var query = $"?cursor={Uri.EscapeDataString(cursor ?? "")}{filter}";
             var page = await SendAsync(HttpMethod.Get, route + query, null, ClientJson.Default.ViewChanges, cancellationToken);
+            // The time that the caller takes for the page counts.
+            var next = Task.Delay(TimeSpan.FromSeconds(page.RetryAfterSeconds ?? 0), cancellationToken);
             if (page.Cursor != cursor || page.Reset) yield return page;
             cursor = page.Cursor;
+            await next;
         }
     }
 

@@ -60,11 +60,16 @@ public sealed class HubFunctions
         FunctionContext context,
         CancellationToken cancellationToken) => _runtime.ShuffleAsync(PartitionOf(context).Partition, events, cancellationToken);
 
-    /// <summary>Lets time go on for streams without events. It also fires on the instance that takes the timer over.</summary>
+    /// <summary>Runs the streams that no trigger feeds. It also fires on the instance that takes the timer over.</summary>
     [Function("StreamTick")]
     public Task TickAsync(
         [TimerTrigger("0 * * * * *", UseMonitor = false, RunOnStartup = true)] TimerInfo timer, CancellationToken cancellationToken) =>
         _runtime.Timer.FireAsync(cancellationToken);
+
+    /// <summary>Reads the hubs of an app on Azure that does not scale its streams out. Elsewhere it does nothing.</summary>
+    [Function("StreamRound")]
+    public Task RoundAsync([TimerTrigger("*/10 * * * * *", UseMonitor = false)] TimerInfo timer, CancellationToken cancellationToken) =>
+        _runtime.Timer.RunRoundAsync(cancellationToken);
 
     private Task ProcessAsync(StreamEvent[] events, FunctionContext context, CancellationToken cancellationToken)
     {

@@ -36,6 +36,7 @@ internal static class StreamEngineServices
             .AddSingleton<ViewTables>()
             .AddSingleton<StepPlanner>()
             .AddSingleton<ViewSubscriptions>()
+            .AddSingleton<SubscriberPace>()
             .AddSingleton<ViewInputPlanner>()
             .AddSingleton<LookupChanges>()
             .AddSingleton<SourceSetup>()
@@ -73,7 +74,8 @@ internal static class StreamEngineServices
             .AddSingleton<LogMove>()
             .AddSingleton<StaleRowGuard>()
             .AddSingleton<PartitionLeases>()
-            .AddSingleton(new StreamOptions { ScalesToZero = FlexPlan.IsInUse(configuration) })
+            .AddSingleton(new StreamOptions { ScalesToZero = FlexPlan.IsInUse(configuration), InRounds = hasPump })
+            .AddSingleton<InvocationGate>()
             .AddSingleton<IPartitionOwnership>(provider => provider.GetService<Topology>() is { IsSingleProcess: false }
                 ? provider.GetRequiredService<PartitionLeases>()
                 : new SoleOwnership())

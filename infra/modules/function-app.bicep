@@ -40,7 +40,7 @@ param inputHubs string[]
 @description('Run the timers and the shuffle that streams need, whatever their source.')
 param streamsEnabled bool
 
-@description('Deliver events by triggers. If false, the instance of the stream timer receives the hubs.')
+@description('Deliver events by triggers. If false, a timer reads the hubs every ten seconds.')
 param streamScaleOut bool
 
 param shuffleHub string
@@ -254,7 +254,7 @@ module settings 'app-settings.bicep' = {
       ],
       map(
         concat(
-          ['StreamShuffle', 'StreamTick', 'StreamWatch', 'BlobUploads'],
+          ['StreamShuffle', 'StreamTick', 'StreamRound', 'StreamWatch', 'BlobUploads'],
           map(range(1, 4), slot => 'StreamHub${slot}'),
           map(blobTriggers, trigger => trigger.function)
         ),
@@ -317,6 +317,7 @@ module settings 'app-settings.bicep' = {
             'AzureWebJobs.StreamShuffle.Disabled': 'true'
             'AzureWebJobs.StreamTick.Disabled': 'true'
           },
+      streamsEnabled && !streamScaleOut ? {} : { 'AzureWebJobs.StreamRound.Disabled': 'true' },
       streamScaleOut
         ? {}
         : union(

@@ -12,4 +12,8 @@ namespace Pipeline.Streams;
 /// <param name="Cursor">Where the next request continues, on any instance.</param>
 public sealed record ViewChanges(
     IReadOnlyList<ResultColumn> Columns, bool Reset, IReadOnlyList<JsonElement> Deleted, IReadOnlyList<JsonElement> Inserted,
-    bool IsConsistent, string Cursor);
+    bool IsConsistent, string Cursor)
+{
+    /// <summary>How long to wait before the next request; null if that request may come at once, and waits for a change itself.</summary>
+    public double? RetryAfterSeconds { get; init; }
+}

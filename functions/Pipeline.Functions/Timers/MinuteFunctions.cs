@@ -8,8 +8,8 @@ namespace Pipeline.Timers;
 public sealed class MinuteFunctions(IServiceProvider services)
 {
     /// <summary>
-    /// Starts scheduled jobs, refreshes subscribed views, finds missed blobs, seals the audit log, samples metrics and runs overdue
-    /// maintenance.
+    /// Starts scheduled jobs, refreshes subscribed views, finds missed blobs, seals the audit log, samples metrics, runs overdue
+    /// maintenance and, on Azure, wakes the streams that are due.
     /// </summary>
     [Function("MinuteTick")]
     public Task RunAsync(

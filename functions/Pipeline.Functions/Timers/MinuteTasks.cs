@@ -12,11 +12,15 @@ namespace Pipeline.Timers;
 
 /// <summary>
 /// Runs the functions that are due every minute side by side, each unless it is disabled. One that fails or takes longer than a minute
-/// does not hold up the others. Only on Azure, which may stop an instance without an invocation, the timer waits longer for maintenance.
+/// does not hold up the others. Only on Azure, which may stop an instance without an invocation, the timer waits longer for maintenance
+/// and for streams.
 /// </summary>
 internal sealed partial class MinuteTasks(
     IServiceProvider services, IConfiguration configuration, TimeProvider time, ILogger<MinuteTasks> logger)
 {
+    // An app that disables this function runs no streams.
+    private const string StreamTimer = "StreamTick";
+
     // A timer that is still running misses its next firing.
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(55);
 
@@ -29,6 +33,8 @@ internal sealed partial class MinuteTasks(
     {
         var waitsForMaintenance = FlexPlan.IsInUse(configuration) && !IsRunning(nameof(Maintenance));
         var maintenance = Start(nameof(Maintenance), () => services.GetRequiredService<Maintenance>().RunAsync(client, ct), ct);
+        var waitsForStreams = !IsRunning(StreamTimer);
+        var streams = Start(StreamTimer, () => services.GetRequiredService<Streams.StreamRuntime>().Timer.WakeAsync(ct), ct);
         var all = Task.WhenAll(
             Start<ScheduleFunctions>("StartScheduledJobs", schedules => schedules.StartAsync(timer, client, ct), ct),
             Start<ViewSubscriptions>("RefreshSubscribedViews", views => views.RunAsync(timer, client, ct), ct),
@@ -36,9 +42,11 @@ internal sealed partial class MinuteTasks(
             Start<HealthWatch>(nameof(HealthWatch), health => health.RunAsync(client, ct), ct),
             Start(AuditLog.SealTask, () => services.GetRequiredService<AuditLog>().SealAsync(ct), ct),
             maintenance,
+            streams,
             Start<MetricsFunctions>("SampleMetrics", metrics => metrics.SampleAsync(timer, client, ct), ct));
         await Task.WhenAll(
             all.WaitAsync(s_maxWait, time, CancellationToken.None),
+            waitsForStreams ? streams.WaitAsync(s_maxMaintenanceWait, time, CancellationToken.None) : Task.CompletedTask,
             waitsForMaintenance ? maintenance.WaitAsync(s_maxMaintenanceWait, time, CancellationToken.None) : Task.CompletedTask)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -67,6 +67,9 @@ internal sealed class IncrementalQuery(DuckDbSession session, MaintainedPlan pla
         return isChanged;
     }
 
+    /// <summary>Whether the result changes with the clock.</summary>
+    public bool ReadsClock => _plan.ClockChanges.Count > 0;
+
     /// <summary>Has the next update emit the result even if it has not changed.</summary>
     public void Repeat() => _mustEmit = true;
 

@@ -40,5 +40,9 @@ internal sealed class StateExpiry(WindowedPlan plan)
         $"SELECT EXISTS (FROM {WindowSql.State} WHERE {End} > {SqlText.Number(Math.Max(after, long.MinValue / 2))} "
         + $"AND {End} <= {SqlText.Number(upTo)})";
 
+    /// <summary>A query for the first time after another at which a key may expire.</summary>
+    public string FirstAfter(long time) =>
+        $"SELECT min({End})::BIGINT FROM {WindowSql.State} WHERE {End} > {SqlText.Number(Math.Max(time, long.MinValue / 2))}";
+
     private string End => $"({(plan.Table is null ? WindowedPlan.Last : TableState.UpdatedAt)} + {SqlText.Number(plan.Ttl!.Value)})";
 }

@@ -337,6 +337,21 @@ public sealed class StreamTask : IDisposable
     /// <summary>The watermark that gives out all windows, also corrections of those that were closed ahead of the events; null where there is no state.</summary>
     internal long? CompletionOfAll() => CompletionOf(1) is { } last ? Math.Max(last, ClosedTo + Delay) : null;
 
+    /// <summary>The watermark before which closing emits nothing, unless events arrive; null if no watermark emits anything.</summary>
+    internal long? NextClosing()
+    {
+        if (Windows is not { } windows) return null;
+        // Only the hub's clock goes on without events.
+        if (Query.IsTotal) return Query.TimeColumn == EventBatch.EnqueuedTimeColumn ? windows.NextExpiry() : null;
+        if (ClosedTo < long.MinValue / 2) return windows.Rows > 0 ? ClosedTo : null;
+        // Corrections wait until the watermark is back where windows were closed.
+        if (windows.Revision > windows.Closed.Revision) return ClosedTo + Delay;
+        var emitsEmptyWindows = Query.State?.EmptyStateSql is not null && Position.FirstPane is not null;
+        if (!emitsEmptyWindows && !(CompletionOf(1) > ClosedTo + Delay)) return null;
+        var next = Query.Window!.ClosingFrom(ClosedTo + 1) + Delay;
+        return Query.Window.Kind == StreamWindowKind.Session ? Math.Max(next, CompletionOf(0) ?? next) : next;
+    }
+
     /// <summary>The start of the earliest window that may still be given out or corrected, in microseconds since 1970-01-01 UTC; null where none is known.</summary>
     public long? OldestOpen() => Windows?.OldestOpen();
 

@@ -251,6 +251,10 @@ internal sealed class WindowState : IDisposable
         if (Rows > 0 && (Int128)Position.Settled - _mergedAt > _plan.Ttl / 4) Merge();
     }
 
+    /// <summary>The next time at which a key may expire; null for none.</summary>
+    public long? NextExpiry() => _plan.Ttl is null || Rows == 0 ? null
+        : _session.Read(_expiry.FirstAfter(Position.Expired), row => row.Read() && !row.IsDBNull(0) ? row.GetInt64(0) : default(long?));
+
     /// <summary>Records the first pane that has had an event.</summary>
     public void NoteFirstPane()
     {

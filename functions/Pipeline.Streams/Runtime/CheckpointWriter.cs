@@ -31,6 +31,9 @@ internal sealed partial class CheckpointWriter(StreamPlace place, StreamTask tas
     /// <summary>Whether a compaction has ended, so that a commit can adopt it.</summary>
     public bool HasCompacted => _compaction is { Result.IsCompleted: true };
 
+    /// <summary>Ends with the compaction that is running, if any.</summary>
+    public Task Compacting => _compaction?.Result ?? Task.CompletedTask;
+
     /// <summary>Writes the rows of the next commit.</summary>
     /// <param name="state">The last commit.</param>
     /// <param name="commit">The number of the next one.</param>

@@ -41,8 +41,9 @@ internal sealed class CommitCycle(PartitionSession session, TimeSpan length, Tim
         var (stream, length) = (session.Stream, services.Datasets.Interval - s_reserve);
         if (!stream.Compiled.WritesOnlyDatasets || length < s_reserve || stream.Spec.Watermark.Idle < 2 * length)
             return null;
-        // Streams take turns.
-        var offset = length * (SHA256.HashData(Encoding.UTF8.GetBytes(stream.Name))[0] / 256.0);
+        // Streams take turns, unless each of the shuffle's active seconds is billed.
+        var offset = services.Gate.IsOnDemand ? TimeSpan.Zero
+            : length * (SHA256.HashData(Encoding.UTF8.GetBytes(stream.Name))[0] / 256.0);
         return new CommitCycle(session, length, offset, services.Time);
     }
 

@@ -11,6 +11,8 @@ internal sealed class HeldMessages(TimeProvider time)
     private List<ShuffleMessage> _messages = [];
     private long _since;
 
+    public bool IsEmpty => _messages.Count == 0;
+
     /// <summary>Whether there are some that should wait no longer.</summary>
     public bool AreDue => _messages.Count > 0 && time.GetElapsedTime(_since) >= s_timeout;
 

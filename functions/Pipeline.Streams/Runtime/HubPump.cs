@@ -6,7 +6,8 @@ namespace Pipeline.Streams;
 
 /// <summary>
 /// Takes the place of the hubs' triggers on the instance that runs the timer. Azure gives each trigger instances of its own, so this saves
-/// a small flow two of three. All streams share one receiver of each partition. It needs no checkpoints, because they have their own.
+/// a small flow two of three; there it runs only while a round has to stay. All streams share one receiver of each partition,
+/// which needs no checkpoints, because the streams have their own.
 /// </summary>
 internal sealed partial class HubPump(
     StreamRuntime runtime, StreamCatalog catalog, ILogFollower hubs, HubSlots slots, WorkerServices services) : IAsyncDisposable

@@ -24,6 +24,16 @@ internal sealed class IdleClock(PartitionSession session, TimeProvider time)
     public bool WillAdvance => session.Stream.Query is { HasWaitingRows: true, IsWindowed: false } && session.State.Keys > 0
         && (_next.Arrival != session.State.LastArrival || _next.At != long.MaxValue);
 
+    /// <summary>When <see cref="Advance"/> next has something to do; null for never.</summary>
+    public DateTimeOffset? DueAt
+    {
+        get
+        {
+            if (!WillAdvance) return null;
+            return IsDue ? time.GetUtcNow() : DueTime.Of(_next.At, Now, time.GetUtcNow());
+        }
+    }
+
     private long Now => Micros.Of(time.GetUtcNow());
 
     /// <summary>The next watermark; null if it stays.</summary>

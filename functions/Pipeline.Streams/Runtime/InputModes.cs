@@ -12,6 +12,9 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
     /// <summary>The size of the events that it buffers until the next commit.</summary>
     public virtual long BufferedBytes => 0;
 
+    /// <summary>When <see cref="IdleAsync"/> next has something to do, if the partition is idle by then; null for never.</summary>
+    public abstract DateTimeOffset? DueAt { get; }
+
     protected PartitionSession Session => session;
 
     protected EventIntake Intake => intake;
@@ -101,6 +104,8 @@ internal sealed class LocalRows(PartitionSession session, EventIntake intake) : 
     // Each step writes its rows, which are not worth merging.
     public override bool MergesSteps => false;
 
+    public override DateTimeOffset? DueAt => Session.IdleClock.DueAt;
+
     public override Task EmitAsync(CancellationToken cancellationToken) =>
         Intake.Batch.Count > 0 || ViewHub.Is(Session.Spec.Hub)
             ? Session.AddRowsAsync(Intake.Watermark, OfEvents, cancellationToken) : Task.CompletedTask;
@@ -128,6 +133,8 @@ internal sealed class LocalWindows(PartitionSession session, EventIntake intake)
 {
     public override bool EmitsAtOnce => false;
 
+    public override DateTimeOffset? DueAt => DueTime.Of(Session.Task.NextClosing(), Intake.Watermark, Session.State.LastArrival);
+
     public override Task EmitAsync(CancellationToken cancellationToken) => CloseAsync(Intake.Watermark, cancellationToken);
 
     // Windows come early, as if event time went on with the clock.
@@ -149,6 +156,8 @@ internal sealed class LocalWindows(PartitionSession session, EventIntake intake)
 /// <summary>Hash-partitions partial aggregates. Every commit sends a message to every partition, if only with the watermark.</summary>
 internal class ShuffledPartials(PartitionSession session, EventIntake intake) : InputMode(session, intake)
 {
+    public override DateTimeOffset? DueAt => Session.State.Idle ? null : Session.State.LastArrival;
+
     public override Task PrepareCommitAsync(CancellationToken cancellationToken) => SendAsync(idle: false, cancellationToken);
 
     // A partition that has had no event yet holds back no windows: they are retained to be corrected by it.

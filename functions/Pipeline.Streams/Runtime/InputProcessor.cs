@@ -108,7 +108,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         await session.FollowReferencesAsync(cancellationToken);
         var wasOwing = session.Totals.IsOwing;
         var endsCycle = _cycle?.HasEnded == true;
-        var waitsForLatency = CommitsAtBarriers && !IsStepDue && _stream.Spec.Latency is not null;
+        // A commit between two barriers is one more billed write.
+        var waitsForLatency = CommitsAtBarriers && !IsStepDue && (_stream.Spec.Latency is not null || services.Gate.IsOnDemand);
         if (_intake.IsDirty && ((WaitsForCycle && !endsCycle) || waitsForLatency) && !wasOwing && !isBehind)
             return;
         // The commit after the last events is empty. It has the shuffle commit what it holds.
@@ -166,7 +167,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     // The next barrier at which to commit: the first required one after an event, or else the last one that a delivery passes.
     private long NextBarrier(long enqueued, long lastOfDelivery)
     {
-        if (!session.Pace.IsFollowed) return long.MaxValue;
+        // The views of a round all stop at its end.
+        if (!session.Pace.IsFollowed || _round is not null) return long.MaxValue;
         var now = services.Time.GetUtcNow();
         var required = session.Pace.NeedsBarriers ? Barriers.NextRequired(enqueued, BarrierInterval, now) : long.MaxValue;
         var last = Barriers.Last(lastOfDelivery, Barriers.Stretch(BarrierInterval, enqueued, now));
@@ -344,7 +346,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
             return CatchUp.Deferred;
         }
         var withProperties = session.Spec.Properties.Count > 0;
-        await foreach (var events in services.Log.ScanAsync(hub, partition, first, last, withProperties, cancellationToken))
+        await foreach (var events in _round?.ScanAsync(hub, partition, first, last, withProperties, cancellationToken)
+            ?? services.Log.ScanAsync(hub, partition, first, last, withProperties, cancellationToken))
         {
             worker.ThrowIfInterrupted();
             var isLast = events.Count > 0 && events[^1].SequenceNumber >= last;

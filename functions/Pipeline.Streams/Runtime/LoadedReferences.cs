@@ -11,6 +11,10 @@ internal sealed class LoadedReferences
     /// <summary>Set if the last refresh could not read a table.</summary>
     public StreamAlarm? Alarm { get; private set; }
 
+    public Dictionary<string, string> VersionsByDataset(ActiveStream stream) => stream.Spec.Tables
+        .Where(table => _versions.ContainsKey(table.Key)).DistinctBy(table => table.Value)
+        .ToDictionary(table => table.Value, table => _versions[table.Key]);
+
     /// <summary>Loads the tables that have a new version, and returns whether there was one.</summary>
     public async Task<bool> RefreshAsync(PartitionSession session, WorkerServices services, CancellationToken cancellationToken)
     {

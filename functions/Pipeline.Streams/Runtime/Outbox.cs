@@ -127,6 +127,7 @@ internal sealed class Outbox(
             var messages = commit.Where(e => e.Kind == OutboxKind.Shuffle).ToList();
             if (messages.Count > 0)
             {
+                if (messages[0].EndsCycle) await services.Working.WaitForOthersAsync(place);
                 await TryAsync("the shuffle hub", () => Task.WhenAll(messages.Select(e => SendAsync(e, cancellationToken))), cancellationToken);
                 messages.ForEach(Sent);
             }

@@ -8,6 +8,7 @@ namespace Pipeline.Streams;
 /// Drives this instance's partitions. The timer function fires on one instance only, so each owner ticks its own partitions
 /// in the background, independently of each other, and releases those that stop, change or are requested elsewhere.
 /// A partition without an owner is adopted by the instance that receives its hub partition or, failing that, by the timer's.
+/// Where streams run on demand, the loop does only what the <see cref="InvocationGate"/> allows, and a <see cref="Round"/> adopts partitions.
 /// </summary>
 internal sealed partial class PartitionScheduler(
     StreamCatalog catalog, PartitionWorkers workers, IPartitionOwnership ownership, WorkerServices services,
@@ -21,6 +22,12 @@ internal sealed partial class PartitionScheduler(
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
+    // On demand: deliveries arrive just after a full second, and come before the tick.
+    private static readonly TimeSpan TickPhase = TimeSpan.FromMilliseconds(300);
+
+    // On demand, every fourth tick lists the leases: a listing is billed as a write.
+    private static readonly TimeSpan ListingLifetime = TimeSpan.FromMilliseconds(3_500);
+
     private readonly ILogger _logger = services.Logger;
     private readonly ConcurrentDictionary<(string Hub, int Partition), bool> _received = new();
     private readonly Dictionary<(Activity Activity, StreamPlace? Place), Task> _running = [];
@@ -32,7 +39,9 @@ internal sealed partial class PartitionScheduler(
     private Listed? _listed;
     private long? _sweptAt;
     private long _adoptsUntil;
-    private volatile bool _hasRunningStreams;
+
+    // When an invocation last began while this instance owned nothing.
+    private long _resumedAt;
     private ITimer? _timer;
     private bool _isStopped;
 
@@ -50,8 +59,17 @@ internal sealed partial class PartitionScheduler(
     /// <summary>What receives the hubs while this instance searches for orphans; null where triggers do.</summary>
     public HubPump? Pump { get; init; }
 
-    /// <summary>Whether the last search for orphans found a running stream, or this instance owns a partition.</summary>
-    public bool HasWork => _hasRunningStreams || workers.All.Count > 0;
+    /// <summary>Whether no background work is running.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (_running)
+                return _running.Count == 0;
+        }
+    }
+
+    private InvocationGate Gate => services.Gate;
 
     /// <summary>Starts the background loop, unless it is running.</summary>
     public void Start()
@@ -60,23 +78,28 @@ internal sealed partial class PartitionScheduler(
         {
             if (_timer is not null || _isStopped)
                 return;
+            var interval = services.Options.TickInterval;
+            var first = !Gate.IsOnDemand || interval <= TimeSpan.Zero ? interval
+                : interval - TimeSpan.FromTicks((services.Time.GetUtcNow() - TickPhase).UtcTicks % interval.Ticks);
             // The loop outlives the invocation that starts it, and must not inherit its trace or data flow.
             using (ExecutionContext.SuppressFlow())
-                _timer = services.Time.CreateTimer(_ => Poll(), null, services.Options.TickInterval, services.Options.TickInterval);
+                _timer = services.Time.CreateTimer(_ => Poll(), null, first, interval);
         }
     }
 
     /// <summary>Notes that a hub's trigger delivers a partition to this instance.</summary>
     public void Receives(string hub, int partition)
     {
-        if (_received.TryAdd((hub.ToUpperInvariant(), partition), true))
+        if (!Gate.IsOnDemand && _received.TryAdd((hub.ToUpperInvariant(), partition), true))
             Start();
     }
 
     /// <summary>Starts one round of the loop.</summary>
     public void Poll()
     {
-        var hasWorkers = workers.All.Count > 0;
+        if (!Gate.Allows(Background.Leases))
+            return;
+        var hasWorkers = workers.Active.Any();
         if (hasWorkers)
             _ = Run(Activity.Renew, null, ownership.RenewAsync);
         if (hasWorkers || !_received.IsEmpty)
@@ -84,6 +107,38 @@ internal sealed partial class PartitionScheduler(
         if (services.Time.GetTimestamp() < Volatile.Read(ref _adoptsUntil))
             _ = Run(Activity.Adopt, null, AdoptAllAsync);
     }
+
+    /// <summary>Begins an invocation. Partitions whose leases have lapsed since the last invocation may have other owners now.</summary>
+    public async Task ResumeAsync(CancellationToken cancellationToken)
+    {
+        Start();
+        if (!workers.All.Any(worker => worker.IsOwner))
+            _resumedAt = services.Time.GetTimestamp();
+        else if (Gate.Leases!.HasLapsed)
+            await Task.WhenAll(workers.All.Where(worker => worker.IsOwner).Select(workers.RemoveAsync)).WaitAsync(cancellationToken);
+    }
+
+    /// <summary>For a round: repartitions streams, sends what the dead owners of paused streams have left, and deletes old leases.</summary>
+    public async Task TendAsync(IReadOnlyList<ActiveStream> streams, IPartitionOwners listing, CancellationToken cancellationToken)
+    {
+        foreach (var stream in streams.Where(stream => !TryRepartition(stream) && !IsRunning(stream)))
+        {
+            foreach (var place in (await PlacesAsync(stream, cancellationToken)).Where(listing.IsExpired))
+                Adopt(stream, place);
+        }
+        await WhenIdleAsync();
+        // The instance may be new each time.
+        var now = services.Time.GetUtcNow();
+        if (now.UtcTicks % SweepInterval.Ticks < StreamTimer.RoundInterval.Ticks)
+            await ownership.SweepAsync(streams, cancellationToken);
+    }
+
+    /// <summary>Begins the next generation of a stream if the failure of one of its workers calls for that.</summary>
+    public Task RecoverAsync(PartitionWorker worker) => TryRecover(worker) ?? Task.CompletedTask;
+
+    /// <summary>The owners of all partitions.</summary>
+    public async Task<IPartitionOwners> ListAsync(CancellationToken cancellationToken) =>
+        (_listed = new Listed(services.Time.GetTimestamp(), await ownership.ListAsync(cancellationToken))).Listing;
 
     /// <summary>Makes each round of the loop adopt orphans, for some time.</summary>
     public void AdoptOrphansFor(TimeSpan duration) => Volatile.Write(
@@ -100,7 +155,7 @@ internal sealed partial class PartitionScheduler(
     /// <summary>Starts a stream that was just applied or resumed, unless it is left to the instances that receive its events.</summary>
     public void AdoptSoon()
     {
-        if (ownership.AdoptionDelay == TimeSpan.Zero)
+        if (ownership.AdoptionDelay == TimeSpan.Zero && !Gate.IsOnDemand)
             _ = AdoptOrphansAsync();
     }
 
@@ -144,20 +199,16 @@ internal sealed partial class PartitionScheduler(
     private async Task AdoptAllAsync(CancellationToken cancellationToken)
     {
         var (streams, time) = (await catalog.StreamsAsync(cancellationToken), services.Time);
-        _hasRunningStreams = streams.Any(IsRunning);
         if (Pump is not null)
             await Pump.RenewAsync(cancellationToken);
         var freeSince = new Dictionary<StreamPlace, long>();
-        foreach (var stream in streams)
+        // On demand, an instance that stays for Kafka topics leaves the rest to the triggers.
+        var leavesHubs = Gate.IsOnDemand && Pump is null;
+        foreach (var stream in streams.Where(stream => (!leavesHubs || stream.ReadsTopics) && !TryRepartition(stream)))
         {
-            // Events that are on their way through the shuffle cannot be handed over; such a stream has an alarm instead.
-            if (IsRunning(stream) && stream.SplitsSinkKeys && !stream.Compiled.GathersEvents)
-            {
-                _ = Run(Activity.Repartition, stream.Place(StreamStage.Input, 0), token => repartition(stream, token));
-                continue;
-            }
-
             var places = await PlacesAsync(stream, cancellationToken);
+            if (leavesHubs)
+                places.RemoveAll(place => place.Stage == StreamStage.Shuffle || !IsOfTopic(stream, place));
             var listing = _listed is { } listed && time.GetElapsedTime(listed.At) < 2 * services.Options.TickInterval
                 ? listed.Listing
                 : await ListAsync(cancellationToken);
@@ -165,7 +216,7 @@ internal sealed partial class PartitionScheduler(
             foreach (var place in places.Where(p => IsRunning(stream) ? listing.IsFree(p) : listing.IsExpired(p)))
             {
                 freeSince[place] = _freeSince.GetValueOrDefault(place, time.GetTimestamp());
-                if (time.GetElapsedTime(freeSince[place]) >= ownership.AdoptionDelay)
+                if (Gate.IsOnDemand || time.GetElapsedTime(freeSince[place]) >= ownership.AdoptionDelay)
                     Adopt(stream, place);
             }
         }
@@ -175,6 +226,26 @@ internal sealed partial class PartitionScheduler(
         _sweptAt = time.GetTimestamp();
         await ownership.SweepAsync(streams, cancellationToken);
     }
+
+    private static bool IsOfTopic(ActiveStream stream, StreamPlace input) =>
+        KafkaTopic.Of(stream.Spec.Sources[HubPartition.Of(input.Partition).Source].Hub) is not null;
+
+    // Events that are on their way through the shuffle cannot be handed over; such a stream has an alarm instead.
+    private bool TryRepartition(ActiveStream stream)
+    {
+        if (!IsRunning(stream) || !stream.SplitsSinkKeys || stream.Compiled.GathersEvents)
+            return false;
+        _ = Run(Activity.Repartition, stream.Place(StreamStage.Input, 0), token => repartition(stream, token));
+        return true;
+    }
+
+    private Task? TryRecover(PartitionWorker worker) => worker.Behind switch
+    {
+        RestartException reached => Run(Activity.Tick, worker.Place, token => restart(worker.Stream, reached, token)),
+        StateLayoutException when _replayed.TryAdd(worker.Stream, worker.Place) =>
+            Run(Activity.Repartition, worker.Place, token => ReplayAsync(worker.Stream, token)),
+        _ => null,
+    };
 
     // Empty while a hub of the stream is unreachable.
     private async Task<List<StreamPlace>> PlacesAsync(ActiveStream stream, CancellationToken cancellationToken)
@@ -199,20 +270,27 @@ internal sealed partial class PartitionScheduler(
         var running = (await catalog.StreamsAsync(cancellationToken)).Where(IsRunning).ToDictionary(s => s.Name, StringComparer.Ordinal);
         if (running.Count == 0 && own.Count == 0)
             return;
-        var listing = await ListAsync(cancellationToken);
+        var isListed = Gate.IsOnDemand && services.Time.GetElapsedTime(Math.Max(_listed?.At ?? 0, _resumedAt)) < ListingLifetime;
+        var listing = isListed ? null : await ListAsync(cancellationToken);
+        var ticks = Gate.Allows(Background.Ticks);
         foreach (var (worker, isOwner) in own)
         {
             var isCurrent = running.GetValueOrDefault(worker.Place.Stream)?.ETag == worker.Stream.ETag;
-            if (!isCurrent || worker.IsRetired || (isOwner && !listing.MayRetain(worker.Place)))
+            if (!isCurrent || worker.IsRetired || (isOwner && worker.IsOwner && listing?.MayRetain(worker.Place) == false))
                 Release(worker);
-            else if (worker.Behind is RestartException reached)
-                _ = Run(Activity.Tick, worker.Place, token => restart(worker.Stream, reached, token));
-            else if (worker.Behind is StateLayoutException && _replayed.TryAdd(worker.Stream, worker.Place))
-                _ = Run(Activity.Repartition, worker.Place, token => ReplayAsync(worker.Stream, token));
-            else if (worker.IsTickDue)
+            else if (ticks && TryRecover(worker) is null && worker.IsTickDue)
                 _ = Run(Activity.Tick, worker.Place, token => TickAsync(worker, token));
         }
         _ = Run(Activity.Trim, null, _ => workers.TrimAsync());
+        if (!ticks)
+            return;
+        if (listing is null)
+        {
+            // Readers need not wait for the first listing. A reader that has an owner retires at once.
+            if (services.Time.GetElapsedTime(_resumedAt) < ListingLifetime)
+                AdoptReaders(running.Values);
+            return;
+        }
         if (running.Values.Any(stream => Adoptable(stream, listing).Any()))
         {
             // Whoever changes a stream releases its partitions afterwards, and the cached definition may predate that.
@@ -220,7 +298,7 @@ internal sealed partial class PartitionScheduler(
             foreach (var stream in (await catalog.StreamsAsync(cancellationToken)).Where(IsRunning))
                 Adoptable(stream, listing).ToList().ForEach(place => Adopt(stream, place));
         }
-        await listing.ReleaseUnusedAsync(workers.All.Select(worker => worker.Place), cancellationToken);
+        await listing.ReleaseUnusedAsync(workers.Active, cancellationToken);
     }
 
     private IEnumerable<StreamPlace> Adoptable(ActiveStream stream, IPartitionOwners listing)
@@ -228,20 +306,39 @@ internal sealed partial class PartitionScheduler(
         var inputs = stream.Spec.Sources.SelectMany((source, index) =>
             Received(source.Hub).Select(partition => stream.Place(StreamStage.Input, HubPartition.Number(index, partition))));
         var shuffles = stream.Shuffles.IntersectBy(Received(services.Shuffle.Hub), place => place.Partition);
-        return inputs.Concat(shuffles).Where(place => !workers.Contains(place) && listing.IsFree(place));
+        return inputs.Concat(shuffles).Concat(ViewInputs(stream))
+            .Where(place => workers.Find(place) is null or { IsResting: true } && listing.IsFree(place));
 
         IEnumerable<int> Received(string hub) =>
             _received.Keys.Where(key => key.Hub.Equals(hub, StringComparison.OrdinalIgnoreCase)).Select(key => key.Partition);
     }
 
+    // On demand, the instance that writes a view also runs the view's readers.
+    private IEnumerable<StreamPlace> ViewInputs(ActiveStream stream)
+    {
+        if (!Gate.IsOnDemand || !stream.Compiled.ReadsViews)
+            return [];
+        var written = workers.All.Where(worker => worker.IsOwner && worker.Place.Stage == worker.Stream.LastStage)
+            .Select(worker => worker.Stream.Compiled.View).OfType<string>().Select(ViewHub.NameOf).ToHashSet(StringComparer.Ordinal);
+        return stream.Spec.Sources.Index().Where(source => written.Contains(source.Item.Hub))
+            .Select(source => stream.Place(StreamStage.Input, HubPartition.Number(stream.Compiled.ReadsViewsTogether ? 0 : source.Index, 0)));
+    }
+
+    private void AdoptReaders(IEnumerable<ActiveStream> running)
+    {
+        foreach (var stream in running)
+            ViewInputs(stream).Where(place => workers.Find(place) is null or { IsResting: true }).ToList().ForEach(place => Adopt(stream, place));
+    }
+
     private void Adopt(ActiveStream stream, StreamPlace place)
     {
-        if (workers.TryAdd(stream, place) is not { } worker)
+        var resting = workers.Find(place) is { IsResting: true } known && known.Stream.ETag == stream.ETag ? known : null;
+        if ((resting ?? workers.TryAdd(stream, place)) is not { } worker)
             return;
         if (IsRunning(stream))
             _ = Run(Activity.Tick, place, token => TickAsync(worker, token));
         else
-            _ = Run(Activity.Release, place, token => RecoverAsync(worker, token));
+            _ = Run(Activity.Release, place, token => SendPendingAsync(worker, token));
     }
 
     private async Task TickAsync(PartitionWorker worker, CancellationToken cancellationToken)
@@ -284,7 +381,7 @@ internal sealed partial class PartitionScheduler(
         }
     }
 
-    private async Task RecoverAsync(PartitionWorker worker, CancellationToken cancellationToken)
+    private async Task SendPendingAsync(PartitionWorker worker, CancellationToken cancellationToken)
     {
         if (await worker.TryAcquireAsync(cancellationToken))
             await worker.ContinueAsync(_ => Task.CompletedTask, cancellationToken);
@@ -296,9 +393,6 @@ internal sealed partial class PartitionScheduler(
         worker.Interrupt();
         _ = Run(Activity.Release, worker.Place, _ => workers.RemoveAsync(worker));
     }
-
-    private async Task<IPartitionOwners> ListAsync(CancellationToken cancellationToken) =>
-        (_listed = new Listed(services.Time.GetTimestamp(), await ownership.ListAsync(cancellationToken))).Listing;
 
     // Skipped while the previous run is still going; the next round retries what fails.
     private Task Run(Activity activity, StreamPlace? place, Func<CancellationToken, Task> work)

@@ -14,6 +14,8 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
     // A deletion costs as much as a write, so files are deleted in groups.
     private const int GarbageAtOnce = 32;
 
+    private static readonly TimeSpan s_flowing = TimeSpan.FromSeconds(1);
+
     private readonly WorkerServices _services;
     private readonly Outbox _outbox;
     private readonly TotalsOutput _totals;
@@ -71,6 +73,13 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
 
     /// <summary>Whether the last commit has ended a <see cref="CommitCycle"/>, so that another one follows in the next.</summary>
     public bool ExpectsNextCycle { get; private set; }
+
+    /// <summary>Whether its output goes only to a shuffle or to tables, which recognise what they get again after a crash.</summary>
+    public bool MayRepeatOutput => Stream.Compiled.WritesOnlyDatasets || Place.Stage != Stream.LastStage;
+
+    // In a flow, the next commit records what was sent.
+    private bool ExpectsNextCommit => (Pace is { IsUrgent: true, IsFollowed: true } || _services.Gate.IsOnDemand) && MayRepeatOutput
+        && !Totals.IsUnpaced && _services.Time.GetUtcNow() - State.CommittedAt < s_flowing;
 
     /// <summary>Computes the times of events; null where a column holds them.</summary>
     public EventTimes? Times { get; }
@@ -211,7 +220,7 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
     public async Task TidyAsync(CancellationToken cancellationToken)
     {
         Rows.LimitMemory();
-        var hasSentAll = State.Outbox.Count > 0 && _outbox.Unsent.Count == 0 && !ExpectsNextCycle;
+        var hasSentAll = State.Outbox.Count > 0 && _outbox.Unsent.Count == 0 && !ExpectsNextCycle && !ExpectsNextCommit;
         var hasOtherAlarms = State.Alarms.Any(a => a.Kind is StreamAlarm.Failing or StreamAlarm.OutOfMemory) || HubAlarm is null == State.Alarms.Any(a => a.Kind == StreamAlarm.OtherHub);
         hasOtherAlarms |= Alignment.Current is null == State.Alarms.Any(a => a.Kind == StreamAlarm.WaitingForView);
         // The commit's number stays, as the shuffle expects a message for each.
@@ -271,8 +280,26 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
     /// <inheritdoc/>
     public async Task EnsureOwnedAsync(CancellationToken cancellationToken)
     {
-        if (await _services.States.VersionAsync(Place, cancellationToken) != _etag)
+        if (!await IsCurrentAsync(cancellationToken))
             throw StateStore.Fenced(Place);
+    }
+
+    /// <summary>Whether the stored state is still the one that this session has loaded or written.</summary>
+    public async Task<bool> IsCurrentAsync(CancellationToken cancellationToken) =>
+        await _services.States.VersionAsync(Place, cancellationToken) == _etag;
+
+    /// <summary>Adds to a processor's note what any partition may wait for.</summary>
+    public RestNote Complete(RestNote note)
+    {
+        var maintained = _totals.IsEmitter ? Task.Incremental : null;
+        // The engine cannot tell when the clock next moves a row into or out of a filter.
+        var filterDue = maintained?.ReadsClock == true && State.Keys > 0 ? _services.Time.GetUtcNow() : default(DateTimeOffset?);
+        return note with
+        {
+            DueAt = DueTime.Earliest(note.DueAt, filterDue, State.Changelog?.SweepAt),
+            Commit = State.Commit,
+            Tables = maintained is null ? note.Tables : _references.VersionsByDataset(Stream),
+        };
     }
 
     /// <inheritdoc/>

@@ -8,8 +8,8 @@ namespace Pipeline.Streams;
 /// Runs one partition on this instance. Triggers, the follower and the scheduler only post commands, and only commands change its state.
 /// After a failure the session is discarded, and the next command starts from the last commit.
 /// </summary>
-internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, WorkerServices services, IPartitionOwnership ownership)
-    : IAsyncDisposable
+internal sealed partial class PartitionWorker(
+    ActiveStream stream, StreamPlace place, WorkerServices services, IPartitionOwnership ownership) : IAsyncDisposable
 {
     /// <summary>How often a partition is ticked whose state is not in memory.</summary>
     public static readonly TimeSpan ColdTickInterval = TimeSpan.FromSeconds(15);
@@ -32,13 +32,14 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     //   Unowned ──tick──────────────────────────────▶ Owner ◀──▶ CatchingUp (a backlog is read in the background)
     //      └──deliver, finish, suspend──▶ Acquiring ──▶ ┘
     // An owner that is fenced and finds its lease gone is Unowned again. Suspend and release end in Retired, from any state; so does
-    // a tick that finds another owner while it is Unowned.
+    // a tick that finds another owner while it is Unowned. A round takes an Owner to Resting, which is left as Unowned is.
     private enum WorkerState
     {
         Unowned,
         Acquiring,
         Owner,
         CatchingUp,
+        Resting,
         Retired,
     }
 
@@ -72,7 +73,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     public bool IsLoaded => _loaded is not null;
 
     /// <summary>Whether <see cref="TickAsync"/> may have something to do.</summary>
-    public bool IsTickDue => !IsCatchingUp
+    public bool IsTickDue => IsResting ? Note?.DueAt <= services.Time.GetUtcNow() : !IsCatchingUp
         && (_tickedAt is not { } at || IsLoaded || Behind is not null || services.Time.GetElapsedTime(at) >= ColdTickInterval);
 
     /// <summary>When it was last used, as a timestamp of the clock.</summary>
@@ -96,8 +97,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     /// <summary>Acquires the partition if it is free. Otherwise the worker retires, unless it has deliveries to catch up on.</summary>
     public async Task<bool> TryAcquireAsync(CancellationToken cancellationToken)
     {
-        // A command that is running acquires the partition itself.
-        if (!IsOwner && !_loop.IsBusy)
+        // A delivery that is running acquires the partition itself.
+        if (!IsOwner && (!_loop.IsBusy || IsResting))
             await _loop.PostAsync(AcquireAsync, cancellationToken);
         return IsOwner;
 
@@ -106,8 +107,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             if (IsRetired || IsOwner)
                 return;
             if (await ownership.TryAcquireAsync(place, requestsHandover: _state == WorkerState.Acquiring, cancellationToken))
-                _state = WorkerState.Owner;
-            else if (_state == WorkerState.Unowned)
+                BecomeOwner();
+            else if (_state is WorkerState.Unowned or WorkerState.Resting)
                 _state = WorkerState.Retired;
         }
     }
@@ -208,8 +209,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     }
 
     // After a failure the tick must read the missing events, and a flush that succeeded would hide that from it.
-    private Task FlushAsync() => Behind is not null || !IsOwner || !IsLoaded ? Task.CompletedTask
-        : RunAsync(Command.Continue, loaded => loaded.Processor.FlushAsync(default), default);
+    private Task FlushAsync() => Behind is not null || !IsOwner || !IsLoaded || !services.Gate.Allows(Background.Ticks)
+        ? Task.CompletedTask : RunAsync(Command.Continue, loaded => loaded.Processor.FlushAsync(default), default);
 
     /// <summary>For the processor: has a backlog read in the background.</summary>
     public void CatchUpLater()
@@ -254,7 +255,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     private async Task RunAsync(Command command, Func<Loaded, Task> work, CancellationToken cancellationToken)
     {
         DataFlow.Enter(_flow);
-        (UsedAt, _command) = (services.Time.GetTimestamp(), command);
+        (UsedAt, _command, Note) = (services.Time.GetTimestamp(), command, null);
+        NoteWork(isWorking: true);
         try
         {
             // A state that another instance has changed is loaded again, once: the caller waits before its next attempt.
@@ -267,6 +269,16 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             (Behind, _failedAt) = (e, services.Time.GetTimestamp());
             throw;
         }
+        finally
+        {
+            NoteWork(IsHolding);
+        }
+    }
+
+    private void NoteWork(bool isWorking)
+    {
+        if (services.Gate.IsOnDemand)
+            services.Working.Note(place, isWorking && _loaded?.Session.Pace.IsUrgent != true);
     }
 
     private async Task<bool> TryRunAsync(Func<Loaded, Task> work, bool mayReload, CancellationToken cancellationToken)
@@ -275,11 +287,12 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         try
         {
             services.Memory.EnsureFits(stream);
+            await DropIfStaleAsync(cancellationToken);
             var loaded = _loaded ??= await LoadAsync(cancellationToken);
             await loaded.Session.RefreshPaceAsync(hasEvents: false, cancellationToken);
             await loaded.Session.PublishAsync(cancellationToken);
             await work(loaded);
-            if (IsCatchingUp) Follower?.Dispose();
+            if (IsCatchingUp || !services.Gate.Allows(Background.Receivers)) Follower?.Dispose();
             else Follower?.Start(loaded.Processor);
             return true;
         }
@@ -323,7 +336,13 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         }
         _state = WorkerState.Acquiring;
         await ownership.AcquireAsync(place, cancellationToken);
+        BecomeOwner();
+    }
+
+    private void BecomeOwner()
+    {
         _state = WorkerState.Owner;
+        services.Gate.NoteHandover();
     }
 
     private async Task<Loaded> LoadAsync(CancellationToken cancellationToken)
@@ -346,8 +365,10 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
 
     private async Task RetireAsync()
     {
-        var hasRecord = _state is not (WorkerState.Unowned or WorkerState.Retired);
+        var hasRecord = _state is not (WorkerState.Unowned or WorkerState.Resting or WorkerState.Retired);
         _state = WorkerState.Retired;
+        NoteWork(isWorking: false);
+        services.Gate.NoteHandover();
         await CloseAsync();
         if (hasRecord)
             await BestEffortAsync(() => ownership.ReleaseAsync(place, CancellationToken.None));
@@ -361,7 +382,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         DataFlow.Enter(_flow);
         await BestEffortAsync(async () =>
         {
-            if (!await ownership.IsOwnerAsync(place, CancellationToken.None))
+            if (_mayBeStale || !await ownership.IsOwnerAsync(place, CancellationToken.None))
                 return;
             await BestEffortAsync(() => session.PublishAsync(CancellationToken.None, isLast: true));
             await session.RecordSentAsync(CancellationToken.None);
@@ -395,44 +416,4 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         public bool IsUnused => Processor is not ViewProcessor && !Session.Pace.IsFollowed
             && Session is { State.Keys: 0, IsSending: false } && Session.State.Commit == FirstCommit;
     }
-}
-
-/// <summary>Processes one partition from a commit on. Its members are called one at a time.</summary>
-internal interface IPartitionProcessor
-{
-    /// <summary>Advances time where no events arrive.</summary>
-    /// <param name="isFirst">Whether the stream has just started or resumed on this host.</param>
-    /// <param name="isBehind">Whether the last call failed, so that events that were delivered are missing.</param>
-    /// <param name="cancellationToken">Cancels the work.</param>
-    Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken);
-
-    /// <summary>Processes what waits for the query, unless more is expected first.</summary>
-    Task FlushAsync(CancellationToken cancellationToken);
-
-    /// <summary>Processes what the hub has, and emits what is due then, however recent the last output is.</summary>
-    Task DrainAsync(CancellationToken cancellationToken);
-
-    /// <summary>Processes what the hub has, and emits all open windows, as at the end of the input. Later events correct them.</summary>
-    Task FinishAsync(CancellationToken cancellationToken);
-}
-
-/// <summary>What the workers of all streams share.</summary>
-internal sealed record WorkerServices(
-    DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log,
-    IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger, PseudonymKeys Keys, StateCompactor Compactor,
-    BacklogSlots Backlogs, BatchInterval Batches, StreamOptions Options, DatasetSinkServices Datasets, MemoryBudget Memory,
-    SenderTasks Senders, Changelog Changelog, ChangelogStore Changelogs, ChangeSignals Signals, ViewFollowers Followers, ViewHeads Heads,
-    ViewRouter Router);
-
-/// <summary>Parameters of the runtime that are not settings.</summary>
-internal sealed record StreamOptions
-{
-    /// <summary>How often an instance ticks its partitions.</summary>
-    public TimeSpan TickInterval { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>Whether instances are billed while a function runs, and removed when none does.</summary>
-    public bool ScalesToZero { get; init; }
-
-    /// <summary>A partition's result of up to so many rows is emitted whole, so that <c>pipeline stream</c> can show it.</summary>
-    public long MaxWholeResult { get; init; } = 10_000;
 }

@@ -17,8 +17,11 @@ internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices ser
     /// <summary>A snapshot of all workers.</summary>
     public ICollection<PartitionWorker> All => _workers.Values;
 
-    /// <summary>Whether a partition has a worker.</summary>
-    public bool Contains(StreamPlace place) => _workers.ContainsKey(place);
+    /// <summary>The partitions whose workers may need a lease.</summary>
+    public IEnumerable<StreamPlace> Active => All.Where(worker => !worker.IsResting).Select(worker => worker.Place);
+
+    /// <summary>A partition's worker; null if it has none.</summary>
+    public PartitionWorker? Find(StreamPlace place) => _workers.GetValueOrDefault(place);
 
     /// <summary>Creates a partition's worker; null if it has one already.</summary>
     public PartitionWorker? TryAdd(ActiveStream stream, StreamPlace place) =>

@@ -6,7 +6,8 @@ namespace Pipeline.Streams;
 /// <param name="session">The partition's state.</param>
 /// <param name="services">What all workers share.</param>
 /// <param name="worker">Runs its commands.</param>
-internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices services, PartitionWorker worker) : IPartitionProcessor
+internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerServices services, PartitionWorker worker)
+    : IPartitionProcessor
 {
     // Who is silent for longer, in event time, may be gone for good.
     private static readonly TimeSpan Kept = TimeSpan.FromHours(1);

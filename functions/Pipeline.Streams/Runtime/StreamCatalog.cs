@@ -4,9 +4,13 @@ using Pipeline.Sql;
 namespace Pipeline.Streams;
 
 /// <summary>The streams as this host knows them: it looks for changes at most every second.</summary>
-internal sealed partial class StreamCatalog(DefinitionStore definitions, StreamCompiler compiler, TimeProvider time, ILogger<StreamCatalog> logger) : IDisposable
+internal sealed partial class StreamCatalog(
+    DefinitionStore definitions, StreamCompiler compiler, InvocationGate gate, TimeProvider time, ILogger<StreamCatalog> logger) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    // On Azure, each listing is billed as a write. A change of a stream takes its partitions away, and so shortens this time.
+    private static readonly TimeSpan SteadyInterval = TimeSpan.FromSeconds(4);
 
     // What keeps a stream from running may be mended elsewhere: a dataset that is missing comes.
     private static readonly TimeSpan RetryBroken = TimeSpan.FromSeconds(10);
@@ -59,7 +63,8 @@ internal sealed partial class StreamCatalog(DefinitionStore definitions, StreamC
     /// <inheritdoc/>
     public void Dispose() => _turn.Dispose();
 
-    private bool IsFresh() => _seen == Volatile.Read(ref _changes) && time.GetElapsedTime(_lookedAt) < Interval;
+    private bool IsFresh() => _seen == Volatile.Read(ref _changes)
+        && time.GetElapsedTime(_lookedAt) < (gate.IsSteadySince(_lookedAt) ? SteadyInterval : Interval);
 
     private async Task<IReadOnlyList<ActiveStream>> LookAsync(CancellationToken cancellationToken)
     {
@@ -140,6 +145,13 @@ internal sealed record ActiveStream(StreamDefinition Definition, string ETag, Co
     /// <summary>The partitions of its hubs, by <see cref="HubPartition"/>.</summary>
     public Task<IReadOnlyList<int>> InputsAsync(IPartitionLog log, CancellationToken cancellationToken) =>
         HubPartition.AllAsync(log, Compiled.ReadsViewsTogether ? [Spec.Hub] : Spec.Sources.Select(s => s.Hub), cancellationToken);
+
+    /// <summary>Whether one of its sources is a Kafka topic.</summary>
+    public bool ReadsTopics => Spec.Sources.Any(source => KafkaTopic.Of(source.Hub) is not null);
+
+    /// <summary>Whether a partition reads a live view.</summary>
+    public bool ReadsViewAt(StreamPlace place) =>
+        place.Stage == StreamStage.Input && ViewHub.Is(Spec.Sources[HubPartition.Of(place.Partition).Source].Hub);
 
     /// <summary>The stage whose partitions emit its results.</summary>
     public StreamStage LastStage => Compiled.IsShuffled ? StreamStage.Shuffle : StreamStage.Input;

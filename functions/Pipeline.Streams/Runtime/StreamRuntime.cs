@@ -15,6 +15,9 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     private readonly StreamGenerations _generations;
     private readonly ILogger _logger;
 
+    // Null unless triggers deliver events to an instance that works on demand.
+    private readonly HubInvocations? _invocations;
+
     // Two suspensions of one stream would each wait for the partitions of the other.
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _suspensions = new(StringComparer.Ordinal);
 
@@ -29,10 +32,12 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         {
             Pump = pump(this),
         };
-        Timer = new StreamTimer(Scheduler, services.Options, services.Time);
+        Timer = new StreamTimer(catalog, Workers, Scheduler, services);
+        if (services.Gate.IsOnDemand && Scheduler.Pump is null)
+            _invocations = new HubInvocations(() => new Round(catalog, Workers, Scheduler, services), Workers, Scheduler, services);
     }
 
-    /// <summary>What the timer function does.</summary>
+    /// <summary>What the timer functions do.</summary>
     internal StreamTimer Timer { get; }
 
     /// <summary>The workers of this instance.</summary>
@@ -44,7 +49,15 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     /// <summary>Gives the events of a hub's partition to every stream on that hub. One that cannot take them, because its sink is down or its
     /// state is full, does not hold up the others: it reads them from the log later. Where all cannot, this fails, and the hub delivers
     /// the events again.</summary>
-    public async Task ProcessAsync(string hub, int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
+    public Task ProcessAsync(string hub, int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken) =>
+        InvokeAsync(
+            new Delivery(hub, partition, events, MayContinue: true), () => DeliverEventsAsync(hub, partition, events, cancellationToken),
+            cancellationToken);
+
+    private Task InvokeAsync(Delivery delivery, Func<Task> process, CancellationToken cancellationToken) =>
+        _invocations is null || delivery.Events.Count == 0 ? process() : _invocations.RunAsync(delivery, process, cancellationToken);
+
+    private async Task DeliverEventsAsync(string hub, int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
     {
         Scheduler.Receives(hub, partition);
         var streams = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Definition.Status == StreamStatus.Running)
@@ -57,10 +70,19 @@ public sealed partial class StreamRuntime : IAsyncDisposable
 
     /// <summary>Gives the messages of a partition of the shuffle hub to the streams that they belong to. One that cannot take them does not hold up the
     /// others: it reads them from the log later. Where no stream can go on, this fails, and the hub delivers the messages again.</summary>
-    public async Task ShuffleAsync(int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
+    public Task ShuffleAsync(int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
+    {
+        var messages = events.Select(ShuffleMessage.Decode).OfType<ShuffleMessage>().ToList();
+        var mayContinue = messages.Exists(message => message is { EndsCycle: false, Idle: false });
+        return InvokeAsync(
+            new Delivery(_services.Shuffle.Hub, partition, events, mayContinue), () => DeliverMessagesAsync(partition, messages, cancellationToken),
+            cancellationToken);
+    }
+
+    private async Task DeliverMessagesAsync(int partition, List<ShuffleMessage> messages, CancellationToken cancellationToken)
     {
         Scheduler.Receives(_services.Shuffle.Hub, partition);
-        var groups = events.Select(ShuffleMessage.Decode).OfType<ShuffleMessage>().GroupBy(m => m.Stream, StringComparer.Ordinal).ToList();
+        var groups = messages.GroupBy(m => m.Stream, StringComparer.Ordinal).ToList();
         var others = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Compiled.IsShuffled).Select(s => s.Name).Except(groups.Select(g => g.Key)).ToList();
         var isAlone = groups.Count == 1 && others.Count == 0;
         var faults = await Task.WhenAll(groups.Select(group => TryShuffleAsync(group.Key, partition, [.. group], isAlone, cancellationToken)));
@@ -158,7 +180,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         Scheduler.Start();
         var turn = _suspensions.GetOrAdd(stream.Name, _ => new SemaphoreSlim(1));
         await turn.WaitAsync(cancellationToken);
-        var suspension = new StreamSuspension(Workers, turn);
+        var suspension = new StreamSuspension(Workers, turn, _services.Gate);
         try
         {
             await suspension.BeginAsync(stream, _services, cancellationToken);
@@ -208,6 +230,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     private async Task FinishAsync(ActiveStream stream, bool endsInput, CancellationToken cancellationToken)
     {
         Scheduler.Start();
+        using var background = _services.Gate.Open(Background.Leases);
         var inputs = await stream.InputsAsync(_services.Log, cancellationToken);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelPartitions, CancellationToken = cancellationToken };
         foreach (var stage in (IEnumerable<StreamPlace>[])[inputs.Select(p => stream.Place(StreamStage.Input, p)), stream.Shuffles])

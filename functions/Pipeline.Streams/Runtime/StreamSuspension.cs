@@ -7,8 +7,9 @@ namespace Pipeline.Streams;
 /// Holds a stream's partitions on this instance while the stream is changed or deleted. Their owners have recorded what they sent, and
 /// commit nothing that the change would miss.
 /// </summary>
-internal sealed class StreamSuspension(PartitionWorkers workers, SemaphoreSlim turn) : IAsyncDisposable
+internal sealed class StreamSuspension(PartitionWorkers workers, SemaphoreSlim turn, InvocationGate gate) : IAsyncDisposable
 {
+    private readonly IDisposable _background = gate.Open(Background.Leases);
     private readonly ConcurrentQueue<PartitionWorker> _suspended = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -43,6 +44,7 @@ internal sealed class StreamSuspension(PartitionWorkers workers, SemaphoreSlim t
     {
         _ended.TrySetResult();
         await Task.WhenAll(_suspended.Select(workers.RemoveAsync));
+        _background.Dispose();
         turn.Release();
     }
 }

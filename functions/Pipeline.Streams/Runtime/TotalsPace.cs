@@ -14,12 +14,15 @@ internal sealed class TotalsPace(TimeProvider time)
     /// <summary>The least time between two outputs while somebody waits for them; null while nobody does.</summary>
     public TimeSpan? Latency { get; set; }
 
+    /// <summary>Whether every output is due at once, because the partition is about to rest.</summary>
+    public bool IsUnpaced { get; set; }
+
     /// <summary>The time between two outputs; zero if there have been none.</summary>
     public TimeSpan Interval => _givenAt is null && _duration == TimeSpan.Zero ? TimeSpan.Zero
         : TimeSpan.FromTicks(Math.Max(Shortest.Ticks, (Latency is null ? 5 : 2) * _duration.Ticks));
 
     /// <summary>Whether that time has passed since the last output.</summary>
-    public bool IsDue => _givenAt is not { } at || time.GetElapsedTime(at) >= Interval;
+    public bool IsDue => IsUnpaced || _givenAt is not { } at || time.GetElapsedTime(at) >= Interval;
 
     private TimeSpan Shortest => Latency ?? s_unhurried;
 
@@ -38,7 +41,7 @@ internal sealed class TotalsPace(TimeProvider time)
     /// <param name="hasFewChanges">Whether far less has changed than last time, whose duration then predicts nothing.</param>
     public bool TryGive(bool hasFewChanges)
     {
-        IsOwing = _givenAt is { } at && time.GetElapsedTime(at) < (hasFewChanges ? Shortest : Interval);
+        IsOwing = !IsUnpaced && _givenAt is { } at && time.GetElapsedTime(at) < (hasFewChanges ? Shortest : Interval);
         if (!IsOwing)
             _givenAt = time.GetTimestamp();
         return !IsOwing;

@@ -12,7 +12,11 @@ internal static class SinkServices
         .AddSingleton<IDatasetWriters, StreamDatasets>()
         .AddSingleton(provider => new DatasetSinkServices(
             provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<TableCommitter>(), provider.GetRequiredService<FooterReader>(), provider.GetRequiredService<ParquetFetcher>(),
-            provider.GetRequiredService<TimeProvider>(), DatasetSinkServices.IntervalOf(configuration)))
+            provider.GetRequiredService<TimeProvider>(), DatasetSinkServices.IntervalOf(configuration))
+        {
+            Working = provider.GetRequiredService<WorkingPartitions>(),
+        })
+        .AddSingleton<WorkingPartitions>()
         .AddSingleton(WebhookAddresses.Read(configuration))
         .AddSingleton(provider => new WebhookClient(provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<WebhookAddresses>()))
         .AddSingleton<AlertStore>()

@@ -39,6 +39,9 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
     /// <inheritdoc/>
     public TimeSpan AdoptionDelay { get; init; } = DefaultAdoptionDelay;
 
+    /// <summary>Whether this instance's leases have expired, or are about to.</summary>
+    public bool HasLapsed => _heartbeatAt is { } last && time.GetElapsedTime(last) >= Expiry - (HeartbeatInterval / 2);
+
     /// <inheritdoc/>
     public async Task RenewAsync(CancellationToken cancellationToken)
     {
@@ -96,12 +99,16 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
         (await ReadAsync(PathOf(place), cancellationToken)).Lease.Owner == _id;
 
     /// <inheritdoc/>
-    public async Task ReleaseAsync(StreamPlace place, CancellationToken cancellationToken)
+    public Task ReleaseAsync(StreamPlace place, CancellationToken cancellationToken) => ReleaseAsync(place, note: null, cancellationToken);
+
+    /// <summary>Releases a partition, and leaves a note in its lease unless another instance has requested the partition.</summary>
+    public async Task ReleaseAsync(StreamPlace place, RestNote? note, CancellationToken cancellationToken)
     {
         var path = PathOf(place);
         while (await ReadAsync(path, cancellationToken) is var (lease, etag) && (lease.Owner == _id || lease.Next == _id))
         {
-            if (await TryWriteAsync(path, new Lease(lease.Owner == _id ? lease.Next : lease.Owner), etag, cancellationToken))
+            var owner = lease.Owner == _id ? lease.Next : lease.Owner;
+            if (await TryWriteAsync(path, new Lease(owner, Note: owner is null ? note : null), etag, cancellationToken))
                 return;
         }
     }
@@ -185,7 +192,8 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
     /// <summary>A partition's lease, as it is stored.</summary>
     /// <param name="Owner">The instance that owns the partition; null once it is released.</param>
     /// <param name="Next">The instance that has requested a handover; null for none.</param>
-    internal sealed record Lease(string? Owner = null, string? Next = null);
+    /// <param name="Note">What the last owner has left; null while there is an owner, and if that owner has not finished its work.</param>
+    internal sealed record Lease(string? Owner = null, string? Next = null, RestNote? Note = null);
 
     /// <summary>The leases at one moment.</summary>
     /// <param name="Self">Those of this instance.</param>
@@ -200,6 +208,8 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
         public bool IsExpired(StreamPlace place) => Of(place).Owner is { } owner && !Alive.Contains(owner);
 
         public bool MayRetain(StreamPlace place) => Of(place) == new Lease(Self._id);
+
+        public RestNote? NoteOf(StreamPlace place) => Of(place).Note;
 
         public async Task ReleaseUnusedAsync(IEnumerable<StreamPlace> used, CancellationToken cancellationToken)
         {

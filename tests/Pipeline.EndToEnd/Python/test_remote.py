@@ -1,5 +1,6 @@
 """What an app on other machines needs: tokens, chunked bodies, and a check of its interpreter."""
 
+import json
 import os
 import sys
 import threading
@@ -15,6 +16,7 @@ import pytest
 from conftest import Server
 
 from pipeline_client import App, PipelineError, RequestError, connect
+from pipeline_client._changes import subscribe
 
 Recorder = tuple[str, list[Message]]
 
@@ -76,6 +78,18 @@ def test_function_that_the_app_cannot_load_is_rejected_before_its_query(app: App
 
     python.write_text(python.read_text().replace(" -S", ""))
     assert app.map_batches("select 1 as n", unloadable, table, python=str(python)).rows == 1
+
+
+def test_subscriber_waits_as_long_as_it_is_told() -> None:
+    pages = [{"cursor": "1", "retryAfterSeconds": 7.5}, {"cursor": "1"}, {"cursor": "2"}]
+    rest = {"reset": False, "columns": [], "deleted": [], "inserted": [], "isConsistent": True}
+    connection = mock.Mock(**{"send.side_effect": [mock.Mock(body=json.dumps(page | rest)) for page in pages]})
+
+    with mock.patch("time.sleep") as sleep, mock.patch("time.monotonic", return_value=100):
+        changes = subscribe(connection, "v", "", [])
+        assert [next(changes).cursor, next(changes).cursor] == ["1", "2"]
+
+    assert [call.args[0] for call in sleep.call_args_list] == [7.5, 0]
 
 
 @pytest.mark.long

@@ -54,7 +54,7 @@ public sealed class IdleCostTests
         string[] disabled =
         [
             "SweepArrivals", "StartScheduledJobs", "RefreshSubscribedViews", "SampleMetrics", "SealAuditLog", "StreamTick",
-            "CompactDatasets", "HealthWatch",
+            "StreamRound", "CompactDatasets", "HealthWatch",
         ];
 
         var hour = await IdleHour.MeasureAsync(disabled.ToDictionary(name => $"AzureWebJobs.{name}.Disabled", _ => "true"));

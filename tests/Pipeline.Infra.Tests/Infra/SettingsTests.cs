@@ -167,6 +167,7 @@ public partial class SettingsTests
         var deployment = Deployment.Of(Scenario.All.SingleOrDefault(one => one.Name == name) ?? new(name, ("PIPELINE_STREAMS", "false")));
 
         Assert.All(["StreamTick", "StreamShuffle"], function => Assert.Equal(runsStreams, !IsOff(deployment, function)));
+        Assert.True(IsOff(deployment, "StreamRound"));
         Assert.Equal(readsHubs, !IsOff(deployment, "StreamHub1"));
         Assert.Equal(readsHubs, HubSlots.IsHub(deployment.Settings["PipelineHub1"]));
         Assert.Equal(runsStreams, deployment.Of("Microsoft.EventHub/namespaces").Any());
@@ -177,7 +178,7 @@ public partial class SettingsTests
     {
         var deployment = Deployment.Of(new Scenario("one-instance", ("PIPELINE_STREAM_SCALE_OUT", "false")));
 
-        Assert.False(IsOff(deployment, "StreamTick"));
+        Assert.False(IsOff(deployment, "StreamTick") || IsOff(deployment, "StreamRound"));
         Assert.True(HubPump.IsEnabled(new ConfigurationBuilder().AddInMemoryCollection(deployment.Settings!).Build()));
     }
 

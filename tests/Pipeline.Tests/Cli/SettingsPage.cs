@@ -112,7 +112,7 @@ internal static class SettingsPage
         ("`PipelineStreamCommitInterval`", "how long a dataset sink buffers rows; `0` commits every output",
             Time(DatasetSinkServices.IntervalOf(s_empty))),
         ("`PipelineStreamMemory`", "the memory for the state of all streams on an instance", "a third of its memory"),
-        ("`PipelineStreamScaleOut`", "`false` has the instance of the stream timer receive the hubs, whose triggers must be disabled",
+        ("`PipelineStreamScaleOut`", "`false` has a timer read the hubs, on Azure in rounds of 10 seconds. Their triggers must be disabled",
             "`true`"),
         ("`PipelineQuarantineRetention`", "how long dead letters are retained", "unlimited"),
         ("`Pipeline__EventHubs__Hubs__NAME__Partitions`", "declares an embedded hub and its partition count", "4"),

@@ -89,7 +89,7 @@ internal sealed class DeploymentProbes(PipelineClient client, TimeProvider time,
             """), cancellationToken: ct);
 
         probe.Expect($"no partition of hub '{hub.Name}' was processed",
-            $"Check that the function StreamTick is enabled, and see the app's log. {HubAdvice}");
+            $"Check that the functions StreamTick and MinuteTick are enabled, and see the app's log. {HubAdvice}");
         await WaitForCommitAsync(StreamStage.Input);
         if (hub.Partitions == 1)
             return $"a stream read hub '{hub.Name}'";

@@ -30,19 +30,19 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
     /// <param name="table">The version, from <see cref="OpenAsync"/>.</param>
     /// <param name="rows">The rows.</param>
     /// <param name="writer">How the names of the new files start.</param>
-    /// <param name="transaction">Commits with the rows.</param>
+    /// <param name="transactions">Commit with the rows.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <returns>False if another writer has committed first, and nothing was changed.</returns>
     /// <exception cref="StorageException">The table cannot be changed.</exception>
     public async Task<bool> TryMergeAsync(
-        DeltaSnapshot table, UpsertRows rows, string writer, DeltaTransaction transaction, CancellationToken ct)
+        DeltaSnapshot table, UpsertRows rows, string writer, IReadOnlyList<DeltaTransaction> transactions, CancellationToken ct)
     {
         var (id, isOurs) = (Guid.NewGuid().ToString("n")[..12], false);
-        var changes = await WriteAsync(table, rows, transaction, writer, id, ct);
+        var changes = await WriteAsync(table, rows, transactions, writer, id, ct);
         await tables.CommitAsync(table.Dataset, latest =>
         {
             isOurs = latest?.Version == table.Version && latest.Metadata.Id == table.Metadata.Id;
-            return isOurs ? new TableChange("MERGE") { Added = changes.Added, Removed = changes.Removed, Transactions = [transaction] }
+            return isOurs ? new TableChange("MERGE") { Added = changes.Added, Removed = changes.Removed, Transactions = transactions }
                 : null;
         }, ct);
         foreach (var path in isOurs ? [] : changes.Added.Select(file => DeltaPath.ToObject(table.Dataset, file.Path)))
@@ -52,11 +52,11 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
     }
 
     private async Task<FileChanges> WriteAsync(
-        DeltaSnapshot table, UpsertRows rows, DeltaTransaction transaction, string writer, string id, CancellationToken ct)
+        DeltaSnapshot table, UpsertRows rows, IReadOnlyList<DeltaTransaction> transactions, string writer, string id, CancellationToken ct)
     {
         var (dataset, statement) = (DatasetCatalog.SnapshotOf(table), Statement(rows));
         var target =
-            ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(table.Dataset, ct)).Columns, statement, transaction);
+            ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(table.Dataset, ct)).Columns, statement, transactions);
         // No planner checks this query. The default of an identity column never gets into it.
         await ColumnDefaults.ReadAsync([.. table.Columns.Where(column => !IdentityColumn.Is(ColumnDefinition.DefaultOf(column)))], ct);
         var query = ChangeQuery.Of(statement, target);

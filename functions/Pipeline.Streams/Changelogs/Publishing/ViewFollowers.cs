@@ -21,7 +21,8 @@ internal sealed record ViewPace(bool IsFollowed, bool IsUrgent, TimeSpan Interva
 }
 
 /// <summary>Knows who follows each view. Streams are in the catalog, and a subscriber leaves a lease for the other instances.</summary>
-internal sealed class ViewFollowers(StreamCatalog catalog, IObjectStore store, IPartitionOwnership ownership, TimeProvider time)
+internal sealed class ViewFollowers(
+    StreamCatalog catalog, IObjectStore store, IPartitionOwnership ownership, StreamOptions options, TimeProvider time)
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan s_leaseCache = TimeSpan.FromSeconds(5);
@@ -69,7 +70,11 @@ internal sealed class ViewFollowers(StreamCatalog catalog, IObjectStore store, I
         var readers = _readers is { } known && ReferenceEquals(known.Streams, all) ? known : _readers = new Readers(all);
         var (isSubscribed, isUrgent) = (await IsSubscribedAsync(stream, hasEvents, ct), false);
         foreach (var one in readers.Above(stream).Prepend(stream))
-            isUrgent = isUrgent || !one.Compiled.WritesOnlyDatasets || await IsSubscribedAsync(one, hasEvents, ct);
+        {
+            // On Azure, subscribers ask once in a cycle, unless their view has a latency of its own.
+            var servesAtOnce = !options.ScalesToZero || one.Spec.Latency is not null;
+            isUrgent = isUrgent || !one.Compiled.WritesOnlyDatasets || (servesAtOnce && await IsSubscribedAsync(one, hasEvents, ct));
+        }
 
         var shortest = IsOneProcess ? Barriers.Shortest : s_sharedInterval;
         var usual = isUrgent || shortest > s_unhurriedInterval ? shortest : s_unhurriedInterval;

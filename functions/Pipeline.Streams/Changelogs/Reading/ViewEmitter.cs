@@ -48,6 +48,14 @@ internal sealed class ViewEmitter(PartitionSession session, WorkerServices servi
         return true;
     }
 
+    /// <summary>When <see cref="FollowClockAsync"/> next has something to do; null for never.</summary>
+    public DateTimeOffset? ClockDueAt(WriterProgress? read)
+    {
+        if (read?.Time is not { IsIdle: true, Clock: { } clock } || session.State.Keys == 0 || Query.IsTotal) return null;
+        return Query.IsWindowed
+            ? DueTime.Of(session.Task.NextClosing(), clock.EventTime - Micros.Of(clock.Delay), clock.Arrival) : session.IdleClock.DueAt;
+    }
+
     /// <summary>Adds all results to the next commit, as at the end of the input.</summary>
     /// <returns>Whether that needs a commit.</returns>
     public async Task<bool> FinishAsync(CancellationToken ct)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Pipeline.Storage;
 
 namespace Pipeline.Streams;
@@ -7,7 +8,12 @@ namespace Pipeline.Streams;
 /// <param name="Table">The table.</param>
 /// <param name="Stream">The view's stream; null if it cannot run.</param>
 /// <param name="Writers">The writers; empty if the stream cannot run, or is just beginning another generation.</param>
-internal sealed record ViewHead(DeltaSnapshot Table, ActiveStream? Stream, IReadOnlyList<WriterHead> Writers);
+internal sealed record ViewHead(DeltaSnapshot Table, ActiveStream? Stream, IReadOnlyList<WriterHead> Writers)
+{
+    /// <summary>Differs after each checkpoint of a writer, and after each commit of the table.</summary>
+    public string Version => string.Create(CultureInfo.InvariantCulture,
+        $"{Table.Metadata.Id} {Table.Version} {Stream?.Definition.Generation} {Writers.Sum(writer => writer.Commit + writer.InTable)}");
+}
 
 /// <summary>The last checkpoint of a view's writer.</summary>
 /// <param name="Place">The writer.</param>

@@ -22,6 +22,7 @@ internal sealed class ViewProcessor : IPartitionProcessor
     private readonly CutChooser _cuts;
     private long? _steppedAt;
     private bool _isWithinStep;
+    private List<ViewHead> _settledAt = [];
 
     public ViewProcessor(PartitionSession session, WorkerServices services, PartitionWorker worker)
     {
@@ -77,6 +78,30 @@ internal sealed class ViewProcessor : IPartitionProcessor
         if (HasWatermark && await _emitter.FinishAsync(cancellationToken)) await CommitAsync(hasRows: false, cancellationToken);
     }
 
+    public async Task SettleAsync(RoundInput input, bool isBehind, CancellationToken cancellationToken)
+    {
+        List<ViewPosition> before;
+        // A reader that is far behind takes several steps.
+        do
+        {
+            before = _readers.ConvertAll(reader => reader.Position);
+            _settledAt = await CatchUpAsync(isFlush: false, cancellationToken);
+        }
+        while (_readers.Zip(before).Any(view => !view.First.Position.IsAt(view.Second))
+            && _readers.Zip(_settledAt).Any(view => IsBehind(view.First, view.Second) || view.First.Position.Version < view.Second.Table.Version));
+        await PassTimeAsync(cancellationToken);
+    }
+
+    public RestNote Describe() => new()
+    {
+        DueAt = Read is null ? null : ClockDueAt(),
+        Views = _readers.Zip(_settledAt).DistinctBy(view => view.First.View).ToDictionary(view => view.First.View, view => view.Second.Version),
+    };
+
+    private DateTimeOffset? ClockDueAt() => HasWatermark
+        ? DueTime.Earliest(_time.WokeAt + _time.Combined?.IdleTimeout, _emitter.ClockDueAt(Progress))
+        : DueTime.NotBefore(Mode.DueAt, _session.State.LastArrival + _session.Spec.Watermark.Idle);
+
     // Whether a reader lacks changes that the view had at some time.
     private static bool IsBehind(ViewReader reader, ViewHead head) => reader.Position.Version == ViewPosition.NoRows
         || (head.Writers is [var first, ..] && reader.Position.Generation < first.Place.Generation)
@@ -129,7 +154,8 @@ internal sealed class ViewProcessor : IPartitionProcessor
         }
 
         var writers = routes.SelectMany(route => route.Writers).ToList();
-        var stops = isFlush || !_session.Pace.NeedsBarriers || Read is null ? ConsistentCut.Find(writers)
+        // A reader that is about to rest does not wait for a barrier.
+        var stops = isFlush || _session.Totals.IsUnpaced || !_session.Pace.NeedsBarriers || Read is null ? ConsistentCut.Find(writers)
             : await _cuts.ChooseAsync(writers, IsRead, Read.Enqueued, ct);
         if (stops is null) return null;
         if (_session.Pace.NeedsBarriers && !stops.SequenceEqual(ConsistentCut.Find(writers)!)) _worker.FlushLater();

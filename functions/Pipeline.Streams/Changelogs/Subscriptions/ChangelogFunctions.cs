@@ -12,14 +12,14 @@ public sealed class ChangelogFunctions(IServiceProvider services)
     private const int DefaultRows = 10_000;
     private const int MaxWaitSeconds = 10;
 
-    /// <summary>Returns the rows of a live view and then, given the response's <c>cursor</c>, its changes. Waits for a change.</summary>
+    /// <summary>Returns the rows of a live view and then, given the response's <c>cursor</c>, its changes. May wait for a change.</summary>
     [Function("GetViewChanges")]
     [RequiresRole(Role.Analyst)]
     [Audited(AuditedAttribute.Read)]
     [Query("cursor", "From the previous page.")]
     [Query("match", "COLUMN=VALUE: only rows with that value. Repeat it for further values and columns.")]
     [Query("top", "Maximum number of rows.", 1, MaxRows, DefaultRows)]
-    [Query("wait", "Maximum number of seconds to wait for a change.", 0, MaxWaitSeconds, MaxWaitSeconds)]
+    [Query("wait", "Maximum number of seconds to wait for a change. On Azure, no request waits.", 0, MaxWaitSeconds, MaxWaitSeconds)]
     [Answers(200, typeof(ViewChanges))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy)]
     public async Task<IActionResult> ReadAsync(

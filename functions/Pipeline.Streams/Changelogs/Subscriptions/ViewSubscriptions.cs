@@ -15,37 +15,32 @@ internal sealed record PageRequest(ChangeCursor? Cursor, ChangeFilter Filter, in
 /// <summary>Serves the changelog of a live view in pages. The cursor has all state, and a page is read with its user's rights.</summary>
 internal sealed class ViewSubscriptions(
     DatasetCatalog datasets, ViewHeads heads, ViewRouter router, Changelog changelog, ViewFollowers followers, ChangeSignals signals,
-    TimeProvider time)
+    SubscriberPace pace, StreamOptions options, TimeProvider time)
 {
     // For the writers on other instances.
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The page after a cursor, or the first. It waits some time for a change.</summary>
+    private readonly SharedViews _shared = new(time);
+
+    /// <summary>The page after a cursor, or the first. It waits some time for a change, unless waiting is billed.</summary>
     /// <exception cref="ConflictException">The dataset is no live view.</exception>
     public async Task<ViewChanges> ReadAsync(string name, PageRequest request, CancellationToken ct)
     {
+        if (options.ScalesToZero) return await ReadAtOnceAsync(name, request, ct);
         var (view, started) = ((await datasets.FindAsync(name, ct)).Name, time.GetTimestamp());
         var (cursor, isReset) = (request.Cursor, false);
         while (true)
         {
             var published = signals.NextAsync(view);
-            var head = await heads.FindAsync(view, ct)
-                ?? throw new ConflictException($"'{name}' is not a live view, so it has no changelog. Query it instead.");
-            // The rows may come from the changelog alone, which the grants of the table's files do not guard.
-            await DataAccess.Of(datasets.Store).EnsureAsync(DataUse.Dataset(view), Privilege.Select, ct);
-            await followers.SubscribeAsync(StreamingViews.StreamOf(view), ct);
-            var columns = DatasetCatalog.SnapshotOf(head.Table, []).Table("view").Columns;
+            var head = await FindHeadAsync(view, ct);
+            await AdmitAsync(view, ct);
+            var columns = ColumnsOf(head);
             var page = await ReadAsync(head, columns, cursor, request, ct);
             isReset |= page.IsReset;
             var isComplete = IsAtCut(page.Next, head);
             var endsChange = isComplete && (isReset || !IsAtCut(request.Cursor!, head));
             if (page.Rows.Count > 0 || endsChange || time.GetElapsedTime(started) >= request.Wait)
-            {
-                var rows = page.Rows.ToLookup(row => row.IsDelete, row => JsonElement.Parse(JsonRows.QuoteNonFinite(row.Json)));
-                return new ViewChanges(
-                    [.. columns.Select(column => new ResultColumn(column.Name, column.Type))], isReset, [.. rows[true]], [.. rows[false]],
-                    isComplete, page.Next.ToString());
-            }
+                return ChangesOf(page with { IsReset = isReset }, head, columns);
 
             var isUnderWay = !isComplete && !page.IsReset && page.Next.ToString() != cursor!.ToString();
             cursor = page.Next;
@@ -53,6 +48,51 @@ internal sealed class ViewSubscriptions(
             await published.WaitAsync(s_pollInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
         }
+    }
+
+    private async Task<ViewChanges> ReadAtOnceAsync(string name, PageRequest request, CancellationToken ct)
+    {
+        var shared = await _shared.GetAsync(name, request.Cursor, async () =>
+        {
+            var dataset = await datasets.FindAsync(name, ct);
+            var head = await FindHeadAsync(dataset.Name, ct);
+            await AdmitAsync(dataset.Name, ct);
+            return new SharedView(dataset, head);
+        }, ct);
+
+        // Another user may have read the view, so these are the checks that reading makes.
+        var (view, head) = (shared.Dataset.Name, shared.Head);
+        if (IGuardedStore.Of(datasets.Store) is { } guard)
+            await guard.EnsureReadableAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(view), ct);
+        await datasets.Access.EnsureVersionAsync(shared.Dataset, null, ct);
+        await AdmitAsync(view, ct);
+        var changes = await shared.GetPageAsync(request, async () =>
+        {
+            var columns = ColumnsOf(head);
+            return ChangesOf(await ReadAsync(head, columns, request.Cursor, request, ct), head, columns);
+        }, ct);
+        var isUnderWay = !changes.IsConsistent && changes.Cursor != request.Cursor?.ToString();
+        return changes with { RetryAfterSeconds = isUnderWay ? 0 : Math.Round(pace.NextWait(head).TotalSeconds, 3) };
+    }
+
+    private async Task<ViewHead> FindHeadAsync(string view, CancellationToken ct) => await heads.FindAsync(view, ct)
+        ?? throw new ConflictException($"'{view}' is not a live view, so it has no changelog. Query it instead.");
+
+    private async Task AdmitAsync(string view, CancellationToken ct)
+    {
+        // The rows may come from the changelog alone, which the grants of the table's files do not guard.
+        await DataAccess.Of(datasets.Store).EnsureAsync(DataUse.Dataset(view), Privilege.Select, ct);
+        await followers.SubscribeAsync(StreamingViews.StreamOf(view), ct);
+    }
+
+    private static IReadOnlyList<ColumnSchema> ColumnsOf(ViewHead head) => DatasetCatalog.SnapshotOf(head.Table, []).Table("view").Columns;
+
+    private static ViewChanges ChangesOf(Page page, ViewHead head, IReadOnlyList<ColumnSchema> columns)
+    {
+        var rows = page.Rows.ToLookup(row => row.IsDelete, row => JsonElement.Parse(JsonRows.QuoteNonFinite(row.Json)));
+        return new ViewChanges(
+            [.. columns.Select(column => new ResultColumn(column.Name, column.Type))], page.IsReset, [.. rows[true]], [.. rows[false]],
+            IsAtCut(page.Next, head), page.Next.ToString());
     }
 
     // A stream that does not run publishes nothing more, so its table is all that there is.

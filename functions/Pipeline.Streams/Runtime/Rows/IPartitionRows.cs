@@ -12,6 +12,9 @@ internal interface IPartitionRows : IDisposable
     /// <summary>Whether a compaction has ended, so that a commit can adopt it.</summary>
     bool HasCompacted { get; }
 
+    /// <summary>Ends with the compaction that is running, if any.</summary>
+    Task Compaction => System.Threading.Tasks.Task.CompletedTask;
+
     /// <summary>Loads the rows of a commit.</summary>
     Task RestoreAsync(PartitionState state, CancellationToken ct);
 

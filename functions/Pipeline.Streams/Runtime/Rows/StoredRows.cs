@@ -28,6 +28,8 @@ internal sealed class StoredRows : IPartitionRows
 
     public bool HasCompacted => _checkpoints.HasCompacted;
 
+    public Task Compaction => _checkpoints.Compacting;
+
     public async Task RestoreAsync(PartitionState state, CancellationToken ct)
     {
         var files = await _services.States.CopyAsync(state.RowFiles(), _folder, ct);

@@ -316,6 +316,9 @@ internal sealed record DatasetSinkServices(
 
     private static readonly TimeSpan Usual = TimeSpan.FromSeconds(10);
 
+    /// <summary>The partitions whose upserts are worth waiting for.</summary>
+    public WorkingPartitions Working { get; init; } = new(Time);
+
     /// <summary>The interval that is configured.</summary>
     /// <exception cref="StorageException">It makes no sense.</exception>
     public static TimeSpan IntervalOf(IConfiguration configuration) => configuration[Setting] is not { Length: > 0 } text ? Usual

@@ -1,6 +1,7 @@
 """Subscribes to a live view."""
 
 import json
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from decimal import Decimal
@@ -29,9 +30,11 @@ def subscribe(connection: Connection, view: str, cursor: str, matches: list[str]
     while True:
         body = connection.send("GET", f"datasets/{view}/changes", cursor=cursor, match=matches).body
         page, exact = json.loads(body), json.loads(body, parse_float=str)
+        next_request = time.monotonic() + (page.get("retryAfterSeconds") or 0)
         if page["reset"] or page["cursor"] != cursor:
             cursor = page["cursor"]
             yield Changes(page["reset"], _rows(page, exact, "deleted"), _rows(page, exact, "inserted"), page["isConsistent"], cursor)
+        time.sleep(max(0.0, next_request - time.monotonic()))
 
 
 def _rows(page: Any, exact: Any, kind: str) -> list[Row]:

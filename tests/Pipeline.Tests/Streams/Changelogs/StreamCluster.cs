@@ -13,6 +13,9 @@ public sealed class StreamCluster : IAsyncLifetime
 {
     private FakeHubs? _hubs;
 
+    /// <summary>Whether subscribers are answered as on Azure.</summary>
+    internal bool ScalesToZero { get; init; }
+
     internal TestCluster Cluster { get; private set; } = null!;
 
     internal FakeHubs Hubs => (FakeHubs)Cluster.AnyHost().Get<IShuffleChannel>();
@@ -61,7 +64,7 @@ public sealed class StreamCluster : IAsyncLifetime
         (await Cluster.AnyHost().Get<StreamService>().StateAsync(stream, default))!;
 
     private void Configure(IServiceCollection services) => services
-        .AddSingleton(new StreamOptions { TickInterval = Timeout.InfiniteTimeSpan })
+        .AddSingleton(new StreamOptions { TickInterval = Timeout.InfiniteTimeSpan, ScalesToZero = ScalesToZero })
         .AddSingleton<IPartitionOwnership>(provider => provider.GetRequiredService<PartitionLeases>())
         .AddSingleton(provider => LazyInitializer.EnsureInitialized(ref _hubs, () => new(provider.GetRequiredService<TimeProvider>(), 2)))
         // With the host's settings, it would reject streams that need the timer.

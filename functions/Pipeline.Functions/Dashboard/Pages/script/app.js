@@ -34,6 +34,7 @@ const context = signal => ({
   signal,
   title: text => document.title = `${text} · Pipeline`,
   every(milliseconds, work) {
+    const pause = typeof milliseconds === "function" ? milliseconds : () => milliseconds;
     let timer = 0, running = false, again = false;
     const turn = async () => {
       if (running) { again = true; return; }
@@ -47,7 +48,7 @@ const context = signal => ({
       }
       running = false;
       if (signal.aborted) return;
-      timer = setTimeout(turn, again ? 0 : milliseconds);
+      timer = setTimeout(turn, again ? 0 : pause());
       again = false;
     };
     const wake = () => { if (!document.hidden) turn(); };

@@ -16,10 +16,11 @@ const byWindow = (rows, time) => [...Map.groupBy(rows.filter(row => row[time] !=
 /**
  * Returns a function that waits for the view's next version, and gives its columns and windows, the latest first.
  * Each version of running totals is a window. It gives null once the view cannot be shown so.
+ * An app on Azure answers at once, and `askAt` is then the time of `performance.now()` before which the function should not be called.
  */
 export const subscribe = (ask, view, { isTotal, maxWindows }) => {
   const copies = new Map();
-  let cursor = "", size = 0, windows = [];
+  let cursor = "", size = 0, windows = [], hasChanged = false;
 
   const apply = (rows, sign) => {
     for (const row of rows) {
@@ -30,7 +31,7 @@ export const subscribe = (ask, view, { isTotal, maxWindows }) => {
   };
 
   return async () => {
-    let page, hasChanged = false;
+    let page;
     do {
       page = await ask(`api/datasets/${path(view)}/changes?cursor=${encodeURIComponent(cursor)}`);
       if (page.reset) { copies.clear(); size = 0; windows = []; }
@@ -39,13 +40,16 @@ export const subscribe = (ask, view, { isTotal, maxWindows }) => {
       hasChanged ||= page.deleted.length + page.inserted.length > 0;
       cursor = page.cursor;
       if (size > MAX_ROWS || (!isTotal && timeColumn(page.columns) < 0)) return null;
-    } while (!page.isConsistent);
+    } while (!page.isConsistent && !page.retryAfterSeconds && !document.hidden);
 
-    if (hasChanged) {
+    if (hasChanged && page.isConsistent) {
+      hasChanged = false;
       const rows = [...copies.values()].flatMap(({ row, count }) => Array(count).fill(row));
       windows = isTotal ? [{ end: new Date().toISOString(), rows }, ...windows] : byWindow(rows, timeColumn(page.columns));
       windows = windows.slice(0, maxWindows);
     }
-    return { columns: page.columns, windows, current: (isTotal ? windows.slice(0, 1) : windows).flatMap(window => window.rows) };
+    const current = (isTotal ? windows.slice(0, 1) : windows).flatMap(window => window.rows);
+    const askAt = page.retryAfterSeconds ? performance.now() + 1000 * page.retryAfterSeconds : null;
+    return { columns: page.columns, windows, current, askAt };
   };
 };

@@ -149,7 +149,9 @@ export default (root, context, { id }) => {
     ]);
   };
 
-  const turn = context.every(1000, async () => {
+  // Azure bills each second with a request, so the whole page asks when the view's subscribers do.
+  const unlessPaced = milliseconds => () => known.rows?.askAt ? 120000 : milliseconds;
+  const turn = context.every(unlessPaced(1000), async () => {
     try {
       known.state = await ask(`${address}/state`);
       past.push(point(Date.now(), known.state));
@@ -166,7 +168,7 @@ export default (root, context, { id }) => {
     draw();
   });
   // What takes longer to read, less often.
-  context.every(3000, async () => {
+  const readDetails = context.every(unlessPaced(3000), async () => {
     const show = (name, found) => { known[name] = found; draw(); };
     await Promise.all([
       ask(address).then(found => show("view", found)),
@@ -179,12 +181,13 @@ export default (root, context, { id }) => {
   });
   // A live view is followed by a subscription, which needs only the grant on that view.
   let next = null, maySubscribe = true;
-  context.every(200, async () => {
+  context.every(() => Math.max(200, (known.rows?.askAt ?? 0) - performance.now()), async () => {
     const { spec, plan } = known.view ?? {}, name = spec?.definedBy?.name;
     if (!maySubscribe || !name || spec.sinks[0].dataset !== name) return;
     next ??= subscribe(ask, name, { isTotal: plan?.some(line => TOTALS.test(line)), maxWindows: WINDOWS });
     known.rows = await next().catch(error => { if (error.name === "AbortError") throw error; return null; });
     maySubscribe = known.rows !== null;
+    if (known.rows?.askAt || !maySubscribe) { turn(); readDetails(); }
     draw();
   });
   draw();

@@ -2,14 +2,16 @@ using System.Runtime.CompilerServices;
 using Pipeline.Streams;
 using Pipeline.Tests.Streams.Runtime;
 
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
-/// <summary>An instance's client of Event Hubs.</summary>
-internal sealed class RemoteHubs(FlexApp app, FlexInstance instance) : IPartitionLog, IShuffleChannel, ILogFollower
+/// <summary>An instance's client of Event Hubs and of Kafka.</summary>
+internal sealed class RemoteHubs(FlexApp app, FlexInstance instance) : IKafkaLog, IShuffleChannel
 {
     public string Hub => FakeHubs.Shuffle;
 
     private RecentLogs Recent => LazyInitializer.EnsureInitialized(ref field, () => new RecentLogs(this, app.Clock));
+
+    public string? FaultOf(string connection) => null;
 
     // The real client remembers the count.
     public Task<int> CountPartitionsAsync(string hub, CancellationToken ct) => Task.FromResult(app.Hubs.Partitions);

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Pipeline.Tests.Infra;
 
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
 /// <summary>What a workload costs, and how long its events take until they are in the table or at a subscriber.</summary>
 /// <param name="Dollars">The whole bill of a month.</param>
@@ -48,9 +48,7 @@ internal sealed record Workload(double PerSecond)
         return clock.RunAsync(async () =>
         {
             await using var app = new FlexApp(clock, settings, Partitions);
-            using var trace = Environment.GetEnvironmentVariable("BILL_TRACE") is { } path ? TextWriter.Synchronized(new StreamWriter(path)) : null;
-            app.Trace = trace is null ? null : trace.WriteLine;
-            try { return await MeasureAsync(app); } finally { app.Trace = null; }
+            return await MeasureAsync(app);
         });
     }
 
@@ -70,7 +68,8 @@ internal sealed record Workload(double PerSecond)
         }
 
         // Whole numbers of minutes, cycles and rounds.
-        var (warmUp, time) = PerSecond >= 1 ? (TimeSpan.FromSeconds(45), TimeSpan.FromMinutes(2)) : (TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(6));
+        var (warmUp, time) = PerSecond >= 1
+            ? (TimeSpan.FromSeconds(45), TimeSpan.FromMinutes(2)) : (TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(6));
         await app.DelayAsync(warmUp);
         app.Bill();
         app.Meter.Reset();

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Pipeline.Storage;
 using Pipeline.Streams;
 
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
 /// <summary>An instance's client of the storage account. The work that precedes a request takes its time on the core here.</summary>
 internal sealed class RemoteStore(FlexApp app, FlexInstance instance) : IObjectStore
@@ -80,7 +80,8 @@ internal sealed class RemoteStore(FlexApp app, FlexInstance instance) : IObjectS
     {
         await instance.RequestAsync($"{method} {container}/{path}", Durations.Request);
         var kind = path.StartsWith("_lease.", StringComparison.Ordinal) ? "leases" : container;
-        var log = path.Contains("/_delta_log/", StringComparison.Ordinal) ? " log" : "";
-        app.Meter.Add(item, $"{instance.Group} {method} {kind}{log}");
+        if (path.Contains("/_delta_log/", StringComparison.Ordinal)) kind += " log";
+        if (path.EndsWith("/state.json", StringComparison.Ordinal)) kind += " checkpoints";
+        app.Meter.Add(item, $"{instance.Group} {method} {kind}");
     }
 }

@@ -8,14 +8,17 @@ using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.Storage;
 
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
 /// <summary>What users do with a simulated app: define views over the source <c>s</c>, read them, and subscribe to them.</summary>
 internal static class SimulatedViews
 {
-    public static Task DefineSourceAsync(this FlexApp app) => app.DefineAsync("s", "SELECT 1", [], new(StreamPartKind.Source, $$"""
-        { "hub": "{{app.Hub}}", "columns": { "k": "VARCHAR", "v": "BIGINT", "time": "TIMESTAMP" }, "eventTime": "time" }
-        """));
+    private const string Columns = """ "columns": { "k": "VARCHAR", "v": "BIGINT", "time": "TIMESTAMP" } """;
+
+    public static Task DefineSourceAsync(this FlexApp app) => app.DefineSourceAsync("s", $""" "hub": "{app.Hub}", "eventTime": "time" """);
+
+    public static Task DefineSourceAsync(this FlexApp app, string name, string fields) =>
+        app.DefineAsync(name, "SELECT 1", [], new(StreamPartKind.Source, $$"""{ {{fields}}, {{Columns}} }"""));
 
     public static Task DefineViewAsync(this FlexApp app, string name, string query, JsonObject? options = null) =>
         app.DefineAsync(name, query, StreamQueryText.Tables(query), new(StreamPartKind.View, (options ?? []).ToJsonString()));
@@ -23,8 +26,18 @@ internal static class SimulatedViews
     public static Task DefineAlertAsync(this FlexApp app, string view, string condition) => app.DefineAsync(
         $"{view}_alert", $"FROM {view}", [view], new(StreamPartKind.ViewSink, $$"""{ "alert": { "name": "a", "when": "{{condition}}" } }"""));
 
-    public static void Send(this FlexApp app, int partition, string key, long value) =>
-        app.Send(partition % app.Hubs.Partitions, $$"""{"k":"{{key}}","v":{{value}},"time":"{{app.Clock.GetUtcNow().UtcDateTime:O}}"}""");
+    public static void Send(this FlexApp app, int partition, string key, long value, string? hub = null) => app.Append(
+        hub ?? app.Hub, partition % app.Hubs.Partitions, $$"""{"k":"{{key}}","v":{{value}},"time":"{{app.Clock.GetUtcNow().UtcDateTime:O}}"}""");
+
+    /// <summary>Writes or replaces a dataset with the rows of a query, at no cost.</summary>
+    public static async Task WriteDatasetAsync(this FlexApp app, string name, string query)
+    {
+        using var folder = new TemporaryFolder();
+        using var duck = new DuckDb();
+        duck.Write(query, folder["rows.parquet"]);
+        await using var content = File.OpenRead(folder["rows.parquet"]);
+        await app.Objects.WriteAsync(DatasetFolders.Container, $"{name}/{name}.parquet", content, WriteCondition.None, default);
+    }
 
     /// <summary>An expression over the rows of a view's table, at no cost.</summary>
     public static async Task<List<string>> ReadAsync(this FlexApp app, string view, string row) =>
@@ -46,7 +59,7 @@ internal static class SimulatedViews
             sum = (page.Reset ? 0 : sum) + page.Inserted.Sum(row => row[1].GetInt64()) - page.Deleted.Sum(row => row[1].GetInt64());
             if (page.IsConsistent) report(sum);
             cursor = page.Cursor;
-            await app.DelayAsync(Durations.Request);
+            await app.DelayAsync(Durations.Request + TimeSpan.FromSeconds(page.RetryAfterSeconds ?? 0));
         }
     }
 

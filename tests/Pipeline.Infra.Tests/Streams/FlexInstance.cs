@@ -5,7 +5,7 @@ using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Streams;
 
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
 /// <summary>One instance of a scale group, with one core. Its active intervals are billed as the Functions host meters them.</summary>
 internal sealed class FlexInstance : IAsyncDisposable
@@ -34,11 +34,12 @@ internal sealed class FlexInstance : IAsyncDisposable
             .AddPipelineStorage(configuration)
             .AddStreams(configuration)
             .AddSingleton(Topology.Distributed)
-            .AddSingleton<IPartitionLog>(provider => new SourceLogs(hubs, provider.GetRequiredService<HubSlots>(), null, null)
+            .AddSingleton<IPartitionLog>(provider => new SourceLogs(hubs, provider.GetRequiredService<HubSlots>(), hubs, null)
             {
                 Views = new ViewLogs(provider.GetRequiredService<ViewTables>()),
             })
             .AddSingleton<ILogFollower>(hubs)
+            .AddSingleton<IKafkaLog>(hubs)
             .AddSingleton<IShuffleChannel>(hubs)
             .AddSingleton<IEventHubSender>(app.Hubs)
             .BuildServiceProvider();
@@ -116,7 +117,6 @@ internal sealed class FlexInstance : IAsyncDisposable
     {
         if (IsDead) throw new IOException("The instance is dead.");
         if (IdleSince is not null) _app.Meter.Outside.Enqueue($"{_app.Clock.Elapsed} {Group}: {what}");
-        _app.Trace?.Invoke($"{_app.Clock.GetUtcNow():mm:ss.fff} {Group} {what}");
         await _app.Clock.DelayAsync(latency);
         if (IsDead) throw new IOException("The instance is dead.");
     }

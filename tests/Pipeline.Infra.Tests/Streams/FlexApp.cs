@@ -10,7 +10,7 @@ using Pipeline.Tests.Infra;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Runtime;
 
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
 /// <summary>What goes wrong in a simulation, each as a share.</summary>
 /// <param name="Lost">The firings of timers and the deliveries that never run.</param>
@@ -61,9 +61,6 @@ internal sealed class FlexApp : IAsyncDisposable
 
     public Mishaps Mishaps { get; set; } = new();
 
-    /// <summary>Gets each request.</summary>
-    public Action<string>? Trace { get; set; }
-
     /// <summary>Gets the name of each table that has committed. The clock stands still meanwhile.</summary>
     public Func<string, Task> AfterCommit { get; set; } = _ => Task.CompletedTask;
 
@@ -79,7 +76,8 @@ internal sealed class FlexApp : IAsyncDisposable
         }
 
         Timer("StreamTick", (on, ct) => new HubFunctions(on.Runtime).TickAsync(new TimerInfo(), ct));
-        Timer("MinuteTick", (on, ct) => SampleAsync(on, ct));
+        Timer("StreamRound", (on, ct) => new HubFunctions(on.Runtime).RoundAsync(new TimerInfo(), ct));
+        Timer("MinuteTick", (on, ct) => Task.WhenAll(on.Runtime.Timer.WakeAsync(ct), SampleAsync(on, ct)));
         Loop("ScaleIn", ScaleInAsync);
 
         void Timer(string function, Func<FlexInstance, CancellationToken, Task> run) => Loop(function, () => FireAsync(function, run));
@@ -93,10 +91,10 @@ internal sealed class FlexApp : IAsyncDisposable
 
     public Task DelayAsync(TimeSpan time) => Clock.DelayAsync(time, _stop.Token);
 
-    public void Send(int partition, string json)
+    public void Append(string hub, int partition, string json)
     {
-        Hubs.Append(Hub, partition, json);
-        Arrived(Hub, partition, 1);
+        Hubs.Append(hub, partition, json);
+        Arrived(hub, partition, 1);
     }
 
     public void Arrived(string hub, int partition, int billedEvents)

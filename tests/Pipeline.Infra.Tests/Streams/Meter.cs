@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
 /// <summary>What Azure bills.</summary>
 internal enum Item

@@ -1,4 +1,4 @@
-namespace Pipeline.Tests.Billing;
+namespace Pipeline.Tests.Streams.Billing;
 
 /// <summary>Tests on a <see cref="SimulatedClock"/> run alone, because the clock watches the thread pool.</summary>
 [CollectionDefinition(nameof(SimulatedClock), DisableParallelization = true)]

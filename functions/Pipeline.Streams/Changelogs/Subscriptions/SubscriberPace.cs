@@ -1,0 +1,33 @@
+namespace Pipeline.Streams;
+
+/// <summary>
+/// Tells the subscribers of an app on Azure when to ask again. All subscribers come in the same second, shortly after the views have
+/// published, so they share one billed interval of an instance and one read of each view.
+/// </summary>
+internal sealed class SubscriberPace(StreamOptions options, TimeProvider time)
+{
+    // A view that has not changed for so long is asked for less often.
+    private const int PeriodsAtRest = 3;
+
+    // Requests follow each other, because an instance takes only a few at once.
+    private const int Turns = 100;
+
+    private static readonly TimeSpan s_spread = TimeSpan.FromSeconds(0.8);
+    private static readonly TimeSpan s_cycle = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan s_shortest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_rest = TimeSpan.FromMinutes(2);
+
+    // From the end of a cycle, or the start of a round, until the views have published.
+    private static readonly TimeSpan s_publishing = TimeSpan.FromSeconds(3);
+
+    private uint _answers;
+
+    public TimeSpan NextWait(ViewHead head)
+    {
+        var (now, period) = (time.GetUtcNow(), options.InRounds ? StreamTimer.RoundInterval : s_cycle);
+        if (head.Stream?.Spec.Latency is { } latency) period = latency > s_shortest ? latency : s_shortest;
+        else if (now - head.Table.CommittedAt >= s_rest) period *= PeriodsAtRest;
+        var turn = s_spread * (Interlocked.Increment(ref _answers) % Turns) / Turns;
+        return period - TimeSpan.FromTicks((now - s_publishing).UtcTicks % period.Ticks) + turn;
+    }
+}
