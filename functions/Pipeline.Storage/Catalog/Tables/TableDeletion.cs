@@ -23,6 +23,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
 
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly DeltaLog _log = listing.Log.Committed;
 
@@ -55,6 +56,13 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         var scope = holder?.Find(last.Dataset) is { HasCopiedSettings: true } ? DeletionScope.Copy : marked.Mark.Scope;
         if (await Transitions.TryMarkAsync(last.Dataset, last, scope, ct) is CommitResult.Committed(var mine))
             await RemoveAsync(mine, ct, last.CommittedAt);
+    }
+
+    /// <summary>Returns when a name's deletion has ended: waits for the deletion's writer, or takes over once that writer is dead.</summary>
+    public async Task AwaitEndAsync(string dataset, CancellationToken ct)
+    {
+        while (await _log.FindStateAsync(dataset, ct) is NameState.Deleting deleting)
+            await (IsSilent(deleting.Version) ? FinishAsync(deleting, ct) : Backoff.WaitAsync(PollInterval, ct));
     }
 
     /// <summary>Whether a mark is that of a deletion whose writer has died, or an idle reservation that holds up a copied blob.</summary>

@@ -25,6 +25,16 @@ internal sealed class DatasetSubjects(
     public async Task<IReadOnlyList<SubjectRest>> OthersAsync(DataSubject subject, CancellationToken cancellationToken) =>
         [.. (await new SchemaFiles(store).ListAsync(cancellationToken)).SelectMany(schema => SubjectDefinitions.Of(schema, subject))];
 
+    // RENAME and UNDROP copy a table's history before the commit that refers to the copy.
+    private static bool IsOfInterruptedCopy(string path, DeltaSnapshot? table) =>
+        path.Contains($"/{DeltaPath.Log}/{DeltaPath.HistoryPrefix}", StringComparison.Ordinal)
+        && !(table?.Layout.History is { } history && path.Contains(DeltaPath.InHistory("", history.Id), StringComparison.Ordinal));
+
+    // The file's writer may be alive, and deleting the file would corrupt the table.
+    private static SubjectRest Uncommitted(string name) => new(
+        $"files in the folder of '{name}' that a running or interrupted statement has not committed",
+        "until VACUUM or DROP TABLE deletes those files, which both spare for two days; erase again if the statement commits");
+
     // A file whose copy is deferred counts for the table that has it, and not for the folder that it is in.
     private async Task<List<ObjectInfo>> ListFilesAsync(string name, DeltaSnapshot? table, CancellationToken ct)
     {
@@ -41,6 +51,7 @@ internal sealed class DatasetSubjects(
     {
         var table = await listing.Log.FindAsync(name, ct);
         var earlier = table?.Departed().Select(file => DeltaPath.ToObject(name, file.Path)).ToHashSet() ?? [];
+        var logged = table?.LoggedObjects() ?? [];
         var (columns, rests) = (new ConcurrentBag<string>(), new ConcurrentBag<SubjectRest>());
         var inHistory = false;
         var files = (await ListFilesAsync(name, table, ct))
@@ -64,6 +75,12 @@ internal sealed class DatasetSubjects(
             found.Add(new SubjectRest($"earlier versions or the log of dataset '{name}'", "until they expire or the dataset is deleted"));
         return found;
 
+        void AddCurrent(IEnumerable<string> hits, bool inFile)
+        {
+            foreach (var hit in hits) columns.Add(hit);
+            if (inFile) rests.Add(new SubjectRest($"file names, partitions or raw files of dataset '{name}'", "until they are deleted"));
+        }
+
         async ValueTask SearchAsync(ObjectInfo file, CancellationToken token)
         {
             var isHistory = earlier.Contains(file.Path) || file.Path.Contains("/_delta_log/", StringComparison.Ordinal);
@@ -75,15 +92,11 @@ internal sealed class DatasetSubjects(
                 var hits = isParquet ? await mentions.InColumnsAsync(file, subject, token) : [];
                 var inFile = SubjectText.Names(file.Path[name.Length..], subject)
                     || (!isParquet && await mentions.InTextAsync(file, subject, token));
-                if (isHistory)
-                {
-                    if (inFile || hits.Count > 0) inHistory = true;
-                    return;
-                }
-
-                foreach (var hit in hits) columns.Add(hit);
-                if (inFile)
-                    rests.Add(new SubjectRest($"file names, partitions or raw files of dataset '{name}'", "until they are deleted"));
+                if (!inFile && hits.Count == 0) return;
+                if (IsOfInterruptedCopy(file.Path, table)) await listing.Log.Writer.DeleteAsync(file.Path, token);
+                else if (isHistory) inHistory = true;
+                else if (DatasetFolders.IsTableFile(file.Path) && !logged.Contains(file.Path)) rests.Add(Uncommitted(name));
+                else AddCurrent(hits, inFile);
             }
             catch (ObjectNotFoundException)
             {

@@ -97,8 +97,7 @@ public sealed class TableEraser(
     private async Task<IReadOnlyList<SubjectRest>?> TryEraseAsync(
         string dataset, DataSubject subject, ConcurrentDictionary<string, bool> clean, CancellationToken ct)
     {
-        // A transaction may have created the table, or given it other columns.
-        await tables.Transactions.AbortAllAsync(dataset, ct);
+        await EndUnfinishedChangesAsync(dataset, ct);
         if (await SnapshotAsync(dataset, ct) is not { } snapshot) return [];
         var schema = snapshot.Table("t");
         if (SubjectSql.For(subject, schema.Columns) is not { } sql) return await EraseHistoryAsync(dataset, subject, ct);
@@ -107,6 +106,21 @@ public sealed class TableEraser(
         // A plain folder becomes a table, which has the same files.
         if (await tables.FindAsync(dataset, ct) is { } table) await ReplaceAsync(table, schema, sql, [.. holders.Select(h => h.File)], ct);
         return null;
+    }
+
+    // A transaction may have created the table, or given it other columns. A reservation and a deletion hide a log that still has values.
+    private async Task EndUnfinishedChangesAsync(string dataset, CancellationToken ct)
+    {
+        await tables.Transactions.AbortAllAsync(dataset, ct);
+        var state = await listing.Log.FindStateAsync(dataset, ct);
+        if (state is NameState.Reserved { Holder: var holder })
+        {
+            await tables.Transactions.AbortAsync(holder, hasNoCommit: false, ct);
+            if (await listing.Log.FindStateAsync(dataset, ct) is NameState.Reserved left && left.Holder == holder)
+                await tables.Deletion.FinishAsync(left, ct);
+        }
+
+        if (state is NameState.Marked) await tables.Deletion.AwaitEndAsync(dataset, ct);
     }
 
     // Only versions that count are looked at; a deleted dataset has none.

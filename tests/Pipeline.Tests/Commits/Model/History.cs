@@ -143,8 +143,10 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
     /// <summary>Erases a person whom the first table had. Afterwards no table, dropped table or log may have them.</summary>
     public async Task EraseAsync()
     {
-        var reply = await new ClusterSession(cluster)
-            .SendAsync(HttpMethod.Post, "subjects/forget", $$"""{ "match": ["id={{_person}}"] }""");
+        var erasure = new ClusterSession(cluster).SendAsync(HttpMethod.Post, "subjects/forget", $$"""{ "match": ["id={{_person}}"] }""");
+        // An erasure waits for a deletion whose writer may be alive.
+        await cluster.SkipWaitsAsync(erasure);
+        var reply = await erasure;
         Note($"erase {_person}: {reply}");
         Require(reply is Reply.Done, "The erasure has failed.");
         _possible = _possible.ConvertAll(state => state.WithoutRow(_person));
