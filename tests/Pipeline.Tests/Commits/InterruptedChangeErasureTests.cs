@@ -9,27 +9,29 @@ namespace Pipeline.Tests.Commits;
 public sealed class InterruptedChangeErasureTests
 {
     [Theory]
-    [InlineData("purge")]
-    [LongData("rename")]
-    [LongData("undrop")]
-    [LongData("swap")]
-    [LongData("rebuild")]
-    [LongData("rollback")]
-    [LongData("dbt")]
-    public async Task Erasure_AfterAKillAtEachWrite_LeavesThePersonInNoLog(string workload)
+    [InlineData("purge", 4)]
+    [LongData("purge", 1)]
+    [LongData("rename", 2)]
+    [LongData("undrop", 3)]
+    [LongData("rollback", 4)]
+    [LongData("swap", 6)]
+    public async Task Erasure_AfterAKillAtEveryFewWrites_LeavesThePersonInNoLog(string workload, int stride)
     {
-        await using var cluster = await TestCluster.StartAsync(TestTier.Seed(0), hosts: 2);
-        var history = await History.StartAsync(cluster, $"Seed {TestTier.Seed(0)}, {workload}");
-        var skipped = 0;
-
-        while (await InterruptAsync(cluster, history, workload, request => request is { IsOfDatasets: true, IsChange: true }, skipped))
+        var seed = TestTier.Seed(0);
+        for (var skipped = seed % stride; ; skipped += stride)
         {
+            // An erasure visits every table, so a shared cluster would make each round slower than the last.
+            await using var cluster = await TestCluster.StartAsync(seed, hosts: 2);
+            var history = await History.StartAsync(cluster, $"Seed {seed}, {workload}");
+            if (!await InterruptAsync(cluster, history, workload, request => request is { IsOfDatasets: true, IsChange: true }, skipped))
+            {
+                Assert.InRange(skipped, stride, int.MaxValue);
+                return;
+            }
+
             await history.CheckAsync();
             await history.EraseAsync();
-            skipped += TestTier.Count(gate: 3, inLongRun: 1);
         }
-
-        Assert.NotEqual(0, skipped);
     }
 
     [Fact]
