@@ -59,9 +59,10 @@ internal sealed class CutQuery
     /// <summary>The views of the query cut at random places, each after those that it reads. The last has the given name.</summary>
     public List<(string Name, string Query)> CutAtRandom(string name, Random random)
     {
-        var ofFilters = random.Next(3) > 0 ? Cut.View : Cut.Cte;
-        var ofOperator = ofFilters == Cut.View ? random.GetItems(Enum.GetValues<Cut>(), 1)[0] : Cut.View;
-        return Write(name, stage => stage == "operator" ? ofOperator : ofFilters);
+        // Where only one filter is a view, the operator reads a view and a source.
+        var cuts = _filters.Index().ToDictionary(filter => $"filter{filter.Index}", _ => random.Next(3) > 0 ? Cut.View : Cut.Cte);
+        cuts["operator"] = cuts.ContainsValue(Cut.View) ? random.GetItems(Enum.GetValues<Cut>(), 1)[0] : Cut.View;
+        return Write(name, stage => cuts[stage]);
     }
 
     private List<(string Name, string Query)> Write(string name, Func<string, Cut> cutAfter)
@@ -75,7 +76,7 @@ internal sealed class CutQuery
         {
             if (cutAfter(stage) == Cut.Subquery) return $"({query})";
             if (cutAfter(stage) == Cut.Cte) ctes.Add($"{name}_{stage} as ({query})");
-            else views.Add(($"{name}_{stage}", WithCtes(query)));
+            else views.Add(($"{name}_{stage}", stage == "operator" ? WithCtes(query) : query));
             return $"{name}_{stage}";
         }
 
