@@ -108,7 +108,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         await session.FollowReferencesAsync(cancellationToken);
         var wasOwing = session.Totals.IsOwing;
         var endsCycle = _cycle?.HasEnded == true;
-        var waitsForLatency = CommitsAtBarriers && !IsStepDue && _stream.Spec.Latency is not null;
+        var waitsForLatency = CommitsAtBarriers && !IsStepDue && (_stream.Spec.Latency is not null || session.Pace.StopsOnlyAtBarriers);
         if (_intake.IsDirty && ((WaitsForCycle && !endsCycle) || waitsForLatency) && !wasOwing && !isBehind)
             return;
         // The commit after the last events is empty. It has the shuffle commit what it holds.

@@ -306,7 +306,7 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         position = await Rows.WriteAsync(State, position, cancellationToken);
         if (position.Commit > State.Commit)
             (ExpectsNextCycle, _endsCycle) = (_endsCycle, _endsCycle && Totals.IsOwing);
-        var isAwaited = Pace.IsUrgent && Changelog?.NeedsTable == true && !Stream.Compiled.ChangesOnlyInTable;
+        var isAwaited = Changelog?.NeedsTable == true && (Pace.IsUrgent || (Pace.NeedsBarriers && Stream.Compiled.ChangesOnlyInTable));
         var output = _output.ConvertAll(entry => entry with { EndsCycle = ExpectsNextCycle, IsAwaited = isAwaited });
         var fullAt = IsFull || position.Keys > Stream.Spec.State.MaxKeys ? now : State.FullAt;
         var results = _output.FindAll(e => e is { Kind: OutboxKind.Results, Blob: not null }).ConvertAll(e =>

@@ -20,7 +20,8 @@ internal static class Barriers
     /// <summary>Older events are a backlog, which has no required barriers.</summary>
     public static TimeSpan MaxAge { get; } = TimeSpan.FromMinutes(5);
 
-    private static TimeSpan ShortestRequired { get; } = TimeSpan.FromSeconds(4);
+    /// <summary>The least time between two required barriers.</summary>
+    public static TimeSpan ShortestRequired { get; } = TimeSpan.FromSeconds(4);
 
     /// <summary>The first required barrier after an event. Those of older events are further apart.</summary>
     /// <param name="enqueued">When the hub took the event, in microseconds since 1970.</param>

@@ -119,8 +119,6 @@ internal sealed class ChangelogWriter(PartitionSession session, WorkerServices s
     private WriterProgress? ProgressOf(PartitionState next)
     {
         if (next.Progress is not { } read || session.Totals.IsOwing) return null;
-        // Readers can stop only where the table has stopped, which seldom is where another view has.
-        if (Stream.Compiled.ChangesOnlyInTable) read = read with { Positions = [] };
         if (read.Time is not { } input || Stream.Query.Plan.TimeAttributes.Count == 0) return read with { Time = null };
         if (Stream.Query.Plan is Sql.RowPlan) return read;
         var emitted = input with

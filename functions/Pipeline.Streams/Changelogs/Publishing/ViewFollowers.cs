@@ -17,6 +17,9 @@ internal sealed record ViewPace(bool IsFollowed, bool IsUrgent, TimeSpan Interva
     /// <summary>Whether its checkpoints must match those of other writers: its own, or those of a view that it is joined with.</summary>
     public bool NeedsBarriers { get; init; }
 
+    /// <summary>Whether the stream takes no step between two barriers, even if it has nothing else to do.</summary>
+    public bool StopsOnlyAtBarriers { get; init; }
+
     public static ViewPace Unfollowed { get; } = new(IsFollowed: false, IsUrgent: false, TimeSpan.Zero);
 }
 
@@ -29,6 +32,7 @@ internal sealed class ViewFollowers(StreamCatalog catalog, IObjectStore store, I
     // Each checkpoint is a billed write in a storage account, and nearly free in a directory.
     private static readonly TimeSpan s_sharedInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_unhurriedInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_tableInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, DateTimeOffset> _own = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, (DateTimeOffset Until, DateTimeOffset ReadAt)> _others = new(StringComparer.Ordinal);
@@ -74,11 +78,12 @@ internal sealed class ViewFollowers(StreamCatalog catalog, IObjectStore store, I
         var shortest = IsOneProcess ? Barriers.Shortest : s_sharedInterval;
         var usual = isUrgent || shortest > s_unhurriedInterval ? shortest : s_unhurriedInterval;
         var isFollowed = isSubscribed || readers.Above(stream).Count > 0 || stream.Compiled is { ReadsViews: true, IsShuffled: true };
-        return new ViewPace(isFollowed, isUrgent, Barriers.AtMost(stream.Spec.Latency ?? usual))
+        var isJoined = readers.Above(stream).Exists(one => one.Spec.Joins.Count > 0);
+        var pace = new ViewPace(isFollowed, isUrgent, Barriers.AtMost(stream.Spec.Latency ?? usual))
         {
-            NeedsBarriers = stream.Definition.ShufflePartitions > 1 || stream.Compiled is { ReadsViews: true, IsShuffled: true }
-                || readers.Above(stream).Exists(one => one.Spec.Joins.Count > 0),
+            NeedsBarriers = isJoined || stream.Definition.ShufflePartitions > 1 || stream.Compiled is { ReadsViews: true, IsShuffled: true },
         };
+        return pace is { IsFollowed: true, NeedsBarriers: true } && stream.Compiled.ChangesOnlyInTable ? OfTable(pace, isJoined) : pace;
     }
 
     /// <summary>Whether the stream of each view that a stream reads is running.</summary>
@@ -87,6 +92,14 @@ internal sealed class ViewFollowers(StreamCatalog catalog, IObjectStore store, I
         var running = (await catalog.StreamsAsync(ct)).Where(one => one.Definition.Status == StreamStatus.Running)
             .Select(one => one.Compiled.View);
         return !stream.Definition.Hubs.Where(ViewHub.Is).Select(ViewHub.ViewOf).Except(running).Any();
+    }
+
+    // Readers can stop only where the table stands, so all writers must commit one barrier to the table before the next barrier comes.
+    // Other views are sure to stop only at the required barriers.
+    private static ViewPace OfTable(ViewPace pace, bool isJoined)
+    {
+        var shortest = isJoined ? Barriers.ShortestRequired : s_tableInterval;
+        return pace with { Interval = pace.Interval > shortest ? pace.Interval : shortest, StopsOnlyAtBarriers = true };
     }
 
     // A lease has no data, so it lies outside the stream's folder, which follows the policies of the stream's inputs.

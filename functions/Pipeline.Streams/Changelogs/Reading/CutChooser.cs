@@ -8,7 +8,7 @@ internal sealed class CutChooser(PartitionSession session, WorkerServices servic
 {
     private (long Barrier, long Since)? _waiting;
 
-    /// <summary>The next stop of each writer; null if the writers have no equal positions.</summary>
+    /// <summary>The next stop of each writer; null if the writers have no equal positions, or a barrier is awaited.</summary>
     /// <param name="writers">The writers of all views.</param>
     /// <param name="isRead">Whether the partition has read a writer's entry.</param>
     /// <param name="readUpTo">When the hub took the latest event that the partition's rows cover.</param>
@@ -26,6 +26,9 @@ internal sealed class CutChooser(PartitionSession session, WorkerServices servic
             var unread = writers.SelectMany(writer => writer.Stops.Where(stop => !isRead(writer, stop)));
             required = Barriers.NextRequired(unread.Select(stop => stop.Progress!.Enqueued).Append(newest).Min(), interval, now);
         }
+
+        var isBeforeBarrier = session.Pace.StopsOnlyAtBarriers && newest < required;
+        if (isBeforeBarrier && (Micros.Of(now) < required || !await HavePassedAsync(writers, required, ct))) return null;
 
         var cuts = new[] { Math.Min(required, Barriers.Last(newest, interval)), required }.Select(end => ConsistentCut.Find(writers, end));
         return cuts.FirstOrDefault(Advances) ?? latest;

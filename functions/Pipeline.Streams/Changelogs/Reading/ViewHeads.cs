@@ -82,8 +82,7 @@ internal sealed class ViewHeads(StreamCatalog catalog, StateStore states, IParti
     {
         IReadOnlyList<int> own = writer.Stage == StreamStage.Shuffle ? inputs : [writer.Partition];
         if (writer.Stage == StreamStage.Input && ViewHub.Is(stream.Spec.Sources[HubPartition.Of(writer.Partition).Source].Hub)) return null;
-        return stream.Compiled.ChangesOnlyInTable ? WriterProgress.Unknown
-            : new WriterProgress([.. own.Select(input => SourcePosition.Of(stream, input, -1))], 0, null);
+        return new WriterProgress([.. own.Select(input => SourcePosition.Of(stream, input, -1))], 0, null);
     }
 
     // Pending: the commits that each output stands for which the table had not taken.

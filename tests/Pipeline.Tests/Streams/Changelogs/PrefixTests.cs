@@ -17,6 +17,9 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
     private const string Net =
         "select account, coalesce(c.amount, 0) - coalesce(d.amount, 0) as amount from credits c full join debits d using (account)";
 
+    private const string Sums = "select account, sum(amount)::bigint as amount "
+        + "from (select account, amount from debits union all select account, amount from credits) group by account";
+
     // The last view of each has the columns account and amount.
     private static readonly (string Name, string Query, string? Key)[][] s_banks =
     [
@@ -45,25 +48,43 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
             ("balances", "select account, sum(amount)::bigint as amount "
                 + "from (select payer as account, -amount as amount from s union all from credits) group by account", "account"),
         ],
+        // Only its table knows what a key on unaggregated rows replaces.
+        [
+            ("debits", "select id, payer as account, -amount as amount from s", "id"),
+            ("credits", "select payee as account, sum(amount)::bigint as amount from s group by payee", "account"),
+            ("balances", Sums, null),
+        ],
+        [
+            ("transfers", "select id, payer, payee, amount from s", null),
+            ("debits", "select id, payer as account, -amount as amount from transfers", "id"),
+            ("credits", "select id, payee as account, amount from s", "id"),
+            ("balances", Sums, "account"),
+        ],
     ];
 
     private LiveViewBed Live { get; } = new(Partitions);
     private readonly long[] _balances = new long[12];
+    private int _transfers;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestTier.Seed(0), TestTier.Count(5, 15))];
+    public static TheoryData<int, int> Seeds()
+    {
+        var cases = new TheoryData<int, int>();
+        for (var i = 0; i < TestTier.Count(1, 3) * s_banks.Length; i++) cases.Add(TestTier.Seed(0) + i, i % s_banks.Length);
+        return cases;
+    }
 
     public Task InitializeAsync() => Live.DefineSourceAsync(JsonNode.Parse(
-        """{ "hub": "trades", "columns": { "payer": "BIGINT", "payee": "BIGINT", "amount": "BIGINT" } }""")!.AsObject());
+        """{ "hub": "trades", "columns": { "id": "BIGINT", "payer": "BIGINT", "payee": "BIGINT", "amount": "BIGINT" } }""")!.AsObject());
 
     public async Task DisposeAsync() => await Live.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    [LongData(641667342)] // The kill loses a message that a shuffle partition holds for a barrier.
-    public async Task Balances_InAnyOrderOfDeliveriesAndWithAKill_AlwaysAddUpToZero(int seed)
+    [LongData(641667342, 2)] // The kill loses a message that a shuffle partition holds for a barrier.
+    public async Task Balances_InAnyOrderOfDeliveriesAndWithAKill_AlwaysAddUpToZero(int seed, int bank)
     {
         var random = new Random(seed);
-        await DefineAsync(s_banks[seed % s_banks.Length]);
+        await DefineAsync(s_banks[bank]);
         await Live.DefineViewAsync("books", "select coalesce(sum(amount), 0)::bigint as off from balances");
         await Live.DefineAlertAsync("books", "off <> 0");
         var (copy, slow) = (new ViewCopy(Live, "balances"), new ViewCopy(Live, "balances"));
@@ -76,7 +97,7 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
             if (step % 15 == 5) await slow.CatchUpAsync(() => Assert.Equal(0, Sum(slow)));
         }
 
-        for (var second = 0; second < 6; second++) await Live.RunSecondAsync();
+        for (var second = 0; second < 10; second++) await Live.RunSecondAsync();
         foreach (var subscriber in (ViewCopy[])[copy, slow])
         {
             await subscriber.CatchUpAsync(() => Assert.Equal(0, Sum(subscriber)));
@@ -124,12 +145,39 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         Assert.InRange((await Live.TableAsync("balances")).Version - version, 0, 3 * Partitions);
     }
 
-    // Each partition lags by its own amount, as on an overloaded machine. The join's inputs then meet only at the required barriers.
     [Theory]
-    [InlineData(1)]
-    [LongData(0)]
-    [LongData(4)]
-    public async Task Join_OfViewsWhosePartitionsAlwaysLag_KeepsAdvancing(int bank)
+    [InlineData(5)]
+    [LongData(6)]
+    public async Task Join_WithAKeyOnUnaggregatedRows_KeepsAdvancingInAFlowThatNeverPauses(int bank)
+    {
+        const int Seconds = 17;
+        var random = new Random(TestTier.Seed(1));
+        await DefineAsync(s_banks[bank]);
+        var (copy, states) = (new ViewCopy(Live, "balances"), new HashSet<string>());
+        await copy.CatchUpAsync();
+        await Live.TickAsync();
+
+        for (var round = 0; round < Seconds * 2; round++)
+        {
+            for (var partition = 0; partition < Partitions; partition++) Transfer(random, partition);
+            await Live.DeliverAfterAsync(TimeSpan.FromMilliseconds(510), beforeShuffle: () => Transfer(random, round % Partitions));
+            await Live.Host.TickAsync();
+            await copy.CatchUpAsync(() => states.Add($"{Sum(copy)}: {string.Join(' ', copy.Rows)}"));
+        }
+
+        Assert.All(states, state => Assert.StartsWith("0: ", state, StringComparison.Ordinal));
+        Assert.InRange(states.Count, Seconds / 4, int.MaxValue);
+    }
+
+    // Each partition lags by its own amount, as on an overloaded machine. The join's inputs then meet only at the required barriers.
+    // Tables that are read in place of entries meet only if the lags differ by less than the time between those barriers.
+    [Theory]
+    [InlineData(1, 5)]
+    [LongData(0, 5)]
+    [LongData(4, 5)]
+    [LongData(5, 2)]
+    [LongData(6, 2)]
+    public async Task Join_OfViewsWhosePartitionsAlwaysLag_KeepsAdvancing(int bank, int maxEvents)
     {
         var random = new Random(TestTier.Seed(1));
         await DefineAsync(s_banks[bank]);
@@ -145,7 +193,7 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
                 Transfer(random, partition);
             }
 
-            await Live.DeliverWithLagAsync(random, maxEvents: 5);
+            await Live.DeliverWithLagAsync(random, maxEvents);
             await Live.Host.TickAsync();
             await copy.CatchUpAsync(() => states.Add($"{Sum(copy)}: {string.Join(' ', copy.Rows)}"));
         }
@@ -204,6 +252,6 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         var (payer, payee, amount) = (random.Next(_balances.Length), random.Next(_balances.Length), random.Next(1, 100));
         _balances[payer] -= amount;
         _balances[payee] += amount;
-        Live.Bed.Hubs.Append("trades", partition, $$"""{"payer": {{payer}}, "payee": {{payee}}, "amount": {{amount}}}""");
+        Live.Bed.Hubs.Append("trades", partition, $$"""{"id": {{++_transfers}}, "payer": {{payer}}, "payee": {{payee}}, "amount": {{amount}}}""");
     }
 }
