@@ -108,8 +108,9 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         await session.FollowReferencesAsync(cancellationToken);
         var wasOwing = session.Totals.IsOwing;
         var endsCycle = _cycle?.HasEnded == true;
-        // A commit between two barriers is one more billed write.
-        var waitsForLatency = CommitsAtBarriers && !IsStepDue && (_stream.Spec.Latency is not null || services.Gate.IsOnDemand);
+        // On demand, a commit between two barriers is one more billed write.
+        var waitsForLatency = CommitsAtBarriers && !IsStepDue
+            && (_stream.Spec.Latency is not null || session.Pace.StopsOnlyAtBarriers || services.Gate.IsOnDemand);
         if (_intake.IsDirty && ((WaitsForCycle && !endsCycle) || waitsForLatency) && !wasOwing && !isBehind)
             return;
         // The commit after the last events is empty. It has the shuffle commit what it holds.
