@@ -13,6 +13,9 @@ internal sealed class SimulatedClock : TimeProvider
     private long _now;
     private long _settings;
 
+    // The test runner blocks some threads of the pool: the fewest that were seen busy.
+    private int _blocked = int.MaxValue;
+
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public TimeSpan Elapsed => TimeSpan.FromTicks(GetTimestamp());
@@ -31,25 +34,29 @@ internal sealed class SimulatedClock : TimeProvider
     public Task DelayAsync(TimeSpan time, CancellationToken ct = default) => time > TimeSpan.Zero ? Task.Delay(time, this, ct) : Task.CompletedTask;
 
     /// <summary>Runs a simulation, and moves the clock for it.</summary>
-    public Task<T> RunAsync<T>(Func<Task<T>> simulation) => Task.Factory.StartNew(() =>
+    public Task<T> RunAsync<T>(Func<Task<T>> simulation)
     {
-        // The test runner blocks some threads of the pool.
-        var blocked = BusyThreads();
-        for (var look = 0; look < 50; look++)
-        {
-            Thread.Sleep(1);
-            blocked = Math.Min(blocked, BusyThreads());
-        }
+        Skip.If(OperatingSystem.IsWindows(), "Windows writes files without a thread of the pool, so the clock would not wait for them.");
+        return Task.Factory.StartNew(Drive, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
 
-        var running = Task.Run(simulation);
-        while (!running.IsCompleted)
+        Task<T> Drive()
         {
-            SpinWait.SpinUntil(() => running.IsCompleted || IsQuiet(blocked));
-            FireNext();
-        }
+            for (var look = 0; look < 50; look++)
+            {
+                Thread.Sleep(1);
+                IsQuiet();
+            }
 
-        return running;
-    }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+            var running = Task.Run(simulation);
+            while (!running.IsCompleted)
+            {
+                SpinWait.SpinUntil(() => running.IsCompleted || IsQuiet());
+                FireNext();
+            }
+
+            return running;
+        }
+    }
 
     private static int BusyThreads()
     {
@@ -58,8 +65,12 @@ internal sealed class SimulatedClock : TimeProvider
         return all - available;
     }
 
-    private static bool IsQuiet(int blocked) =>
-        BusyThreads() <= blocked && ThreadPool.PendingWorkItemCount == 0 && BusyThreads() <= blocked;
+    private bool IsQuiet()
+    {
+        var busy = BusyThreads();
+        _blocked = Math.Min(_blocked, busy);
+        return busy == _blocked && ThreadPool.PendingWorkItemCount == 0 && BusyThreads() <= _blocked;
+    }
 
     private void FireNext()
     {

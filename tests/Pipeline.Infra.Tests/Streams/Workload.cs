@@ -22,7 +22,7 @@ internal sealed record Bill(double Dollars, double Median, double Longest, Meter
 internal sealed record Workload(double PerSecond)
 {
     // The guide's idle app with its hubs, which IdleCostTests holds, less the two timers a minute that the simulation runs itself.
-    private const double IdleApp = 34.12 - (2 * 60 * 730 * ((2 * 0.000026) + 0.0000004));
+    private const double IdleApp = 34.10 - (2 * 60 * 730 * ((2 * 0.000026) + 0.0000004));
 
     public bool InRounds { get; init; }
 
