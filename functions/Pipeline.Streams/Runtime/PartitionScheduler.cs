@@ -8,7 +8,7 @@ namespace Pipeline.Streams;
 /// Drives this instance's partitions. The timer function fires on one instance only, so each owner ticks its own partitions
 /// in the background, independently of each other, and releases those that stop, change or are requested elsewhere.
 /// A partition without an owner is adopted by the instance that receives its hub partition or, failing that, by the timer's.
-/// Where streams run on demand, the loop does only what the <see cref="InvocationGate"/> allows, and a <see cref="Round"/> adopts partitions.
+/// On demand, the loop does only what the <see cref="InvocationGate"/> allows, and a <see cref="Round"/> adopts partitions.
 /// </summary>
 internal sealed partial class PartitionScheduler(
     StreamCatalog catalog, PartitionWorkers workers, IPartitionOwnership ownership, WorkerServices services,
@@ -118,7 +118,7 @@ internal sealed partial class PartitionScheduler(
             await Task.WhenAll(workers.All.Where(worker => worker.IsOwner).Select(workers.RemoveAsync)).WaitAsync(cancellationToken);
     }
 
-    /// <summary>For a round: repartitions streams, sends what the dead owners of paused streams have left, and deletes old leases.</summary>
+    /// <summary>For a round: repartitions streams, sends what dead owners of paused streams have left, and deletes old leases.</summary>
     public async Task TendAsync(IReadOnlyList<ActiveStream> streams, IPartitionOwners listing, CancellationToken cancellationToken)
     {
         foreach (var stream in streams.Where(stream => !TryRepartition(stream) && !IsRunning(stream)))
@@ -321,13 +321,14 @@ internal sealed partial class PartitionScheduler(
         var written = workers.All.Where(worker => worker.IsOwner && worker.Place.Stage == worker.Stream.LastStage)
             .Select(worker => worker.Stream.Compiled.View).OfType<string>().Select(ViewHub.NameOf).ToHashSet(StringComparer.Ordinal);
         return stream.Spec.Sources.Index().Where(source => written.Contains(source.Item.Hub))
-            .Select(source => stream.Place(StreamStage.Input, HubPartition.Number(stream.Compiled.ReadsViewsTogether ? 0 : source.Index, 0)));
+            .Select(source => stream.Compiled.ReadsViewsTogether ? 0 : source.Index)
+            .Select(source => stream.Place(StreamStage.Input, HubPartition.Number(source, 0)));
     }
 
     private void AdoptReaders(IEnumerable<ActiveStream> running)
     {
         foreach (var stream in running)
-            ViewInputs(stream).Where(place => workers.Find(place) is null or { IsResting: true }).ToList().ForEach(place => Adopt(stream, place));
+            ViewInputs(stream).ToList().ForEach(place => Adopt(stream, place));
     }
 
     private void Adopt(ActiveStream stream, StreamPlace place)

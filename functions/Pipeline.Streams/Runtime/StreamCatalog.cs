@@ -5,7 +5,8 @@ namespace Pipeline.Streams;
 
 /// <summary>The streams as this host knows them: it looks for changes at most every second.</summary>
 internal sealed partial class StreamCatalog(
-    DefinitionStore definitions, StreamCompiler compiler, InvocationGate gate, TimeProvider time, ILogger<StreamCatalog> logger) : IDisposable
+    DefinitionStore definitions, StreamCompiler compiler, InvocationGate gate, TimeProvider time, ILogger<StreamCatalog> logger)
+    : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

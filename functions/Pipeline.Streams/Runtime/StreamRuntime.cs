@@ -75,8 +75,8 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         var messages = events.Select(ShuffleMessage.Decode).OfType<ShuffleMessage>().ToList();
         var mayContinue = messages.Exists(message => message is { EndsCycle: false, Idle: false });
         return InvokeAsync(
-            new Delivery(_services.Shuffle.Hub, partition, events, mayContinue), () => DeliverMessagesAsync(partition, messages, cancellationToken),
-            cancellationToken);
+            new Delivery(_services.Shuffle.Hub, partition, events, mayContinue),
+            () => DeliverMessagesAsync(partition, messages, cancellationToken), cancellationToken);
     }
 
     private async Task DeliverMessagesAsync(int partition, List<ShuffleMessage> messages, CancellationToken cancellationToken)

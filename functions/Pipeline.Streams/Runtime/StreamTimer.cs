@@ -61,13 +61,19 @@ internal sealed class StreamTimer(StreamCatalog catalog, PartitionWorkers worker
         using var background = Gate.Open(Background.Leases);
         var started = services.Time.GetTimestamp();
         await RunRoundAsync(stream => !stream.ReadsTopics, keepsActive: false, ct);
-        if (!workers.All.Any(worker => worker.IsOwner)) return;
+        if (workers.All.Any(worker => worker.IsOwner)) await ReadBacklogsAsync(started, ct);
+        await scheduler.WhenIdleAsync();
+    }
+
+    private async Task ReadBacklogsAsync(long started, CancellationToken ct)
+    {
         using (Gate.Open(Background.Ticks))
         {
             while (workers.All.Any(worker => worker.IsCatchingUp) && services.Time.GetElapsedTime(started) < s_longestWake)
                 await Task.Delay(services.Options.TickInterval, services.Time, ct);
         }
 
+        await scheduler.WhenIdleAsync();
         await RunRoundAsync(wakes: null, keepsActive: false, ct);
         // The next minute continues a backlog from its last commit.
         await Task.WhenAll(workers.All.Where(worker => worker.IsCatchingUp).Select(workers.RemoveAsync));
@@ -77,25 +83,34 @@ internal sealed class StreamTimer(StreamCatalog catalog, PartitionWorkers worker
     {
         using var background = Gate.Open(Background.Leases);
         var started = services.Time.GetTimestamp();
-        await RunRoundAsync(isPolled, keepsActive: InRounds, ct);
+        await PollOnceAsync(isPolled, ct);
         while (!MustLeave(started) && await MustStayAsync(isPolled, ct))
         {
-            await StayAsync(isPolled, started, ct);
-            await RunRoundAsync(isPolled, keepsActive: InRounds, ct);
+            await StayAsync(async () => !IsTimeToLeave(started) && await MustStayAsync(isPolled, ct), ct);
+            await PollOnceAsync(isPolled, ct);
         }
 
         await Task.WhenAll(workers.All.Where(worker => worker.IsCatchingUp && isPolled(worker.Stream)).Select(workers.RemoveAsync));
+        await scheduler.WhenIdleAsync();
+    }
+
+    // A timer that is running misses its next firing, so a round that waits for one slow sink must not hold up the other streams.
+    private async Task PollOnceAsync(Func<ActiveStream, bool> isPolled, CancellationToken ct)
+    {
+        var round = RunRoundAsync(isPolled, keepsActive: InRounds, ct);
+        await round.WaitAsync(RoundInterval, services.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!round.IsCompleted && !ct.IsCancellationRequested) await StayAsync(() => Task.FromResult(!round.IsCompleted), ct);
+        await round;
     }
 
     private async Task RunRoundAsync(Func<ActiveStream, bool>? wakes, bool keepsActive, CancellationToken ct)
     {
         await scheduler.ResumeAsync(ct);
         await new Round(catalog, workers, scheduler, services) { Wakes = wakes, KeepsActive = keepsActive }.RunAsync(ct);
-        await scheduler.WhenIdleAsync();
     }
 
     // Receives events as they arrive, as a host does where waiting is free.
-    private async Task StayAsync(Func<ActiveStream, bool> isPolled, long started, CancellationToken ct)
+    private async Task StayAsync(Func<Task<bool>> mustStay, CancellationToken ct)
     {
         try
         {
@@ -105,7 +120,7 @@ internal sealed class StreamTimer(StreamCatalog catalog, PartitionWorkers worker
             {
                 await scheduler.AdoptOrphansAsync();
             }
-            while (await ticks.WaitForNextTickAsync(ct) && !IsTimeToLeave(started) && await MustStayAsync(isPolled, ct));
+            while (await ticks.WaitForNextTickAsync(ct) && await mustStay());
         }
         finally
         {

@@ -4,6 +4,7 @@ using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Embedded.Triggers;
 using Pipeline.Monitoring;
+using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.Architecture;
 using Pipeline.Tests.Infra;
@@ -17,7 +18,8 @@ namespace Pipeline.Tests.Streams.Billing;
 /// <param name="Doubled">The invocations that also run on a second instance, at the same time.</param>
 /// <param name="Cold">The invocations after which their instance vanishes.</param>
 /// <param name="Killed">The writes before which their instance dies.</param>
-internal sealed record Mishaps(double Lost = 0, double Doubled = 0, double Cold = 0, double Killed = 0);
+/// <param name="Failed">The writes that storage rejects.</param>
+internal sealed record Mishaps(double Lost = 0, double Doubled = 0, double Cold = 0, double Killed = 0, double Failed = 0);
 
 /// <summary>The app's streams on Azure's Flex Consumption plan: each trigger and timer has an instance of its own.</summary>
 internal sealed class FlexApp : IAsyncDisposable
@@ -60,6 +62,9 @@ internal sealed class FlexApp : IAsyncDisposable
     public ConcurrentQueue<string> Warnings { get; } = new();
 
     public Mishaps Mishaps { get; set; } = new();
+
+    /// <summary>A table whose writes take a minute each; null for none.</summary>
+    public string? SlowTable { get; set; }
 
     /// <summary>Gets the name of each table that has committed. The clock stands still meanwhile.</summary>
     public Func<string, Task> AfterCommit { get; set; } = _ => Task.CompletedTask;
@@ -141,13 +146,16 @@ internal sealed class FlexApp : IAsyncDisposable
         }
     }
 
-    public int HostLogBytes(string function) =>
+    public static int HostLogBytes(string function) =>
         s_host.GetProperty("logging").GetProperty("logLevel").TryGetProperty($"Function.{function}", out var level)
         && level.GetString() == "Warning" ? 0 : ExecutionLogBytes;
 
-    public void BeforeWrite(FlexInstance instance)
+    public Task BeforeWriteAsync(FlexInstance instance, string container, string path)
     {
         if (Happens(Mishaps.Killed)) instance.Kill();
+        if (Happens(Mishaps.Failed)) throw new StorageException($"503 for {path}") { IsUnavailable = true, MayHeal = true };
+        var isSlow = container == DatasetFolders.Container && path.StartsWith($"{SlowTable}/", StringComparison.Ordinal);
+        return Clock.DelayAsync(isSlow ? TimeSpan.FromMinutes(1) : TimeSpan.Zero);
     }
 
     /// <summary>Bills the invocations that are running, up to now.</summary>
@@ -238,7 +246,8 @@ internal sealed class FlexApp : IAsyncDisposable
         {
             _stop.Token.ThrowIfCancellationRequested();
             if (_groups.TryGetValue(group, out own) && own.Instance.IsDead) Remove(own.Instance, isKilled: true);
-            if (!_groups.TryGetValue(group, out own)) _groups[group] = own = (new FlexInstance(this, group), DelayAsync(Durations.ColdStart));
+            if (!_groups.TryGetValue(group, out own))
+                _groups[group] = own = (new FlexInstance(this, group), DelayAsync(Durations.ColdStart));
         }
 
         await own.Started;

@@ -67,7 +67,7 @@ internal sealed class FlexInstance : IAsyncDisposable
     public async Task InvokeAsync(string function, Func<FlexInstance, CancellationToken, Task> run)
     {
         _app.Meter.Add(Item.Executions, function);
-        _app.Meter.Add(Item.LogBytes, function, _app.HostLogBytes(function));
+        _app.Meter.Add(Item.LogBytes, function, FlexApp.HostLogBytes(function));
         lock (_metering)
         {
             if (_open++ == 0) (_activeSince, IdleSince) = (_app.Clock.Elapsed, null);
@@ -136,7 +136,8 @@ internal sealed class FlexInstance : IAsyncDisposable
         {
             if (!IsEnabled(logLevel)) return;
             instance._app.Meter.Add(Item.LogBytes, instance.Group, LineBytes);
-            if (logLevel >= LogLevel.Warning) instance._app.Warnings.Enqueue($"{instance.Group}: {formatter(state, exception)} {exception}");
+            if (logLevel >= LogLevel.Warning)
+                instance._app.Warnings.Enqueue($"{instance.Group}: {formatter(state, exception)} {exception}");
         }
 
         public void Dispose()

@@ -42,7 +42,8 @@ internal sealed class Meter
     }
 
     /// <summary>The dollars of a month at the rate of what was counted in some time, at the guide's prices.</summary>
-    public double Monthly(TimeSpan time) => Enum.GetValues<Item>().Sum(item => Sum(item) * PriceOf(item)) * SecondsPerMonth / time.TotalSeconds;
+    public double Monthly(TimeSpan time) =>
+        Enum.GetValues<Item>().Sum(item => Sum(item) * PriceOf(item)) * SecondsPerMonth / time.TotalSeconds;
 
     /// <summary>The counts of an hour, and their dollars a month.</summary>
     public IEnumerable<string> Describe(TimeSpan time) =>

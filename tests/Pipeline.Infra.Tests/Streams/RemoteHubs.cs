@@ -42,14 +42,15 @@ internal sealed class RemoteHubs(FlexApp app, FlexInstance instance) : IKafkaLog
         string hub, int partition, long first, long last, [EnumeratorCancellation] CancellationToken ct)
     {
         await instance.RequestAsync($"read {hub}/{partition} {first}..{last}", Durations.Receiver);
-        foreach (var batch in app.Hubs.Log(hub, partition).Skip((int)first).Take((int)Math.Min(last - first + 1, int.MaxValue)).Chunk(10_000))
+        foreach (var batch in app.Hubs.Log(hub, partition).Skip((int)first).TakeWhile(one => one.SequenceNumber <= last).Chunk(10_000))
         {
             await instance.ComputeAsync(Durations.Event * batch.Length);
             yield return batch;
         }
     }
 
-    public async IAsyncEnumerable<LogBatch> FollowAsync(string hub, int partition, long first, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<LogBatch> FollowAsync(
+        string hub, int partition, long first, [EnumeratorCancellation] CancellationToken ct)
     {
         await instance.RequestAsync($"follow {hub}/{partition}", Durations.Receiver);
         while (true)

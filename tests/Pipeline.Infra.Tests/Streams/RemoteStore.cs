@@ -42,7 +42,7 @@ internal sealed class RemoteStore(FlexApp app, FlexInstance instance) : IObjectS
         if (IsDataFile(container, path)) await instance.ComputeAsync(Durations.DataFile);
         if (path.EndsWith("/state.json", StringComparison.Ordinal) && await IsNewCommitAsync(path, body.ToArray(), ct))
             await instance.ComputeAsync(Durations.Checkpoint);
-        app.BeforeWrite(instance);
+        await app.BeforeWriteAsync(instance, container, path);
         await SendAsync(Item.Writes, "PUT", container, path);
         body.Position = 0;
         var written = await app.Objects.WriteAsync(container, path, body, condition, ct);
@@ -72,7 +72,8 @@ internal sealed class RemoteStore(FlexApp app, FlexInstance instance) : IObjectS
         await SendAsync(Item.Reads, "GET", container, path);
         if (IsDataFile(container, path)) await instance.ComputeAsync(Durations.Scan);
         bool compiles;
-        lock (_compiled) compiles = container == DefinitionStore.Container && DefinitionStore.NameOf(path) is { } name && _compiled.Add(name);
+        lock (_compiled)
+            compiles = container == DefinitionStore.Container && DefinitionStore.NameOf(path) is { } name && _compiled.Add(name);
         if (compiles) await instance.ComputeAsync(Durations.Compilation);
     }
 

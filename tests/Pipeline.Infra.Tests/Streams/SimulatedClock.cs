@@ -31,7 +31,8 @@ internal sealed class SimulatedClock : TimeProvider
         return alarm;
     }
 
-    public Task DelayAsync(TimeSpan time, CancellationToken ct = default) => time > TimeSpan.Zero ? Task.Delay(time, this, ct) : Task.CompletedTask;
+    public Task DelayAsync(TimeSpan time, CancellationToken ct = default) =>
+        time > TimeSpan.Zero ? Task.Delay(time, this, ct) : Task.CompletedTask;
 
     /// <summary>Runs a simulation, and moves the clock for it.</summary>
     public Task<T> RunAsync<T>(Func<Task<T>> simulation)

@@ -24,10 +24,12 @@ internal static class SimulatedViews
         app.DefineAsync(name, query, StreamQueryText.Tables(query), new(StreamPartKind.View, (options ?? []).ToJsonString()));
 
     public static Task DefineAlertAsync(this FlexApp app, string view, string condition) => app.DefineAsync(
-        $"{view}_alert", $"FROM {view}", [view], new(StreamPartKind.ViewSink, $$"""{ "alert": { "name": "a", "when": "{{condition}}" } }"""));
+        $"{view}_alert", $"FROM {view}", [view],
+        new(StreamPartKind.ViewSink, $$"""{ "alert": { "name": "a", "when": "{{condition}}" } }"""));
 
     public static void Send(this FlexApp app, int partition, string key, long value, string? hub = null) => app.Append(
-        hub ?? app.Hub, partition % app.Hubs.Partitions, $$"""{"k":"{{key}}","v":{{value}},"time":"{{app.Clock.GetUtcNow().UtcDateTime:O}}"}""");
+        hub ?? app.Hub, partition % app.Hubs.Partitions,
+        $$"""{"k":"{{key}}","v":{{value}},"time":"{{app.Clock.GetUtcNow().UtcDateTime:O}}"}""");
 
     /// <summary>Writes or replaces a dataset with the rows of a query, at no cost.</summary>
     public static async Task WriteDatasetAsync(this FlexApp app, string name, string query)

@@ -5,7 +5,7 @@ using Pipeline.Streams;
 
 namespace Pipeline.Tests.Streams.Billing;
 
-/// <summary>On Azure, streams rest while nothing is due. What goes wrong with their wake-ups changes the timing, and never a result.</summary>
+/// <summary>On Azure, streams rest while nothing is due. A wake-up that goes wrong changes the timing, and never a result.</summary>
 [Collection(nameof(SimulatedClock))]
 [Trait("Tier", "Full")]
 public sealed class WakeUpTests
@@ -20,7 +20,8 @@ public sealed class WakeUpTests
         ["doubled"] = new(Doubled: 0.5),
         ["cold"] = new(Cold: 1),
         ["killed"] = new(Killed: 0.02),
-        ["all"] = new(Lost: 0.2, Doubled: 0.2, Cold: 0.2, Killed: 0.01),
+        ["failed"] = new(Failed: 0.1),
+        ["all"] = new(Lost: 0.2, Doubled: 0.2, Cold: 0.2, Killed: 0.01, Failed: 0.02),
     };
 
     [SkippableTheory]
@@ -31,11 +32,13 @@ public sealed class WakeUpTests
     [LongData(false, "doubled")]
     [LongData(false, "cold")]
     [LongData(false, "killed")]
+    [LongData(false, "failed")]
     [LongData(true, "none")]
     [LongData(true, "lost")]
     [LongData(true, "doubled")]
     [LongData(true, "cold")]
     [LongData(true, "killed")]
+    [LongData(true, "failed")]
     public Task Views_AfterMishaps_EqualTheirEvents_AndRest(bool inRounds, string mishaps) => RunAsync(inRounds, async (app, random) =>
     {
         await app.DefineViewAsync("totals", Totals, new JsonObject { ["key"] = new JsonArray("k") });
@@ -133,7 +136,7 @@ public sealed class WakeUpTests
     [SkippableTheory]
     [LongData(false)]
     [LongData(true)]
-    public Task Stream_ThatIsPausedFlushedAndReplacedWhileEventsFlow_CountsEachEventOnce(bool inRounds) => RunAsync(inRounds, async (app, _) =>
+    public Task Stream_PausedFlushedAndReplacedInAFlow_CountsEachEventOnce(bool inRounds) => RunAsync(inRounds, async (app, _) =>
     {
         await app.DefineViewAsync("totals", Totals);
         app.Start();
@@ -183,7 +186,8 @@ public sealed class WakeUpTests
         await app.DefineViewAsync("named", "select name, n from totals join names using (k)");
         await app.DefineViewAsync("recent", "select count(*) as n from s where time > now() - interval '4 minutes' group by k");
         await app.DefineViewAsync(
-            "expiring", "select k, count(*) as n from timeless group by k", new JsonObject { ["state"] = new JsonObject { ["ttl"] = "4m" } });
+            "expiring", "select k, count(*) as n from timeless group by k",
+            new JsonObject { ["state"] = new JsonObject { ["ttl"] = "4m" } });
         app.Start();
         app.Send(0, "a", 1);
         await app.DelayAsync(TimeSpan.FromMinutes(3));
@@ -224,6 +228,29 @@ public sealed class WakeUpTests
         await app.DelayAsync(TimeSpan.FromSeconds(inRounds ? 2 : 6));
         Assert.NotEmpty(app.Objects.Paths(AlertStore.Container));
         Assert.Multiple(() => Assert.Empty(app.Meter.Outside), () => Assert.Empty(app.Warnings));
+    });
+
+    [SkippableTheory]
+    [LongData(false)]
+    [LongData(true)]
+    public Task Table_ThatIsSlow_HoldsUpNoOtherView(bool inRounds) => RunAsync(inRounds, async (app, _) =>
+    {
+        await app.DefineViewAsync("slow", "select k, v from s");
+        await app.DefineViewAsync("rows", "select v from s");
+        app.Start();
+        await app.DelayAsync(TimeSpan.FromMinutes(2));
+        app.SlowTable = "slow";
+
+        for (var sent = 1; sent <= 4; sent++)
+        {
+            app.Send(0, "a", sent);
+            await app.DelayAsync(TimeSpan.FromSeconds(inRounds ? 25 : 70));
+            Assert.Equal(sent, (await app.ReadAsync("rows", "v")).Count);
+        }
+
+        app.SlowTable = null;
+        await app.DelayAsync(TimeSpan.FromMinutes(4));
+        Assert.Equal(["1", "2", "3", "4"], await app.ReadAsync("slow", "v"));
     });
 
     // No partition has an owner, and none is loaded or written for some time.

@@ -84,7 +84,8 @@ internal sealed record Workload(double PerSecond)
     {
         await app.DefineSourceAsync();
         await app.DefineViewAsync(
-            "v1", "select k, count(*) as n, sum(v) as total from s group by k", HasKey ? new JsonObject { ["key"] = new JsonArray("k") } : []);
+            "v1", "select k, count(*) as n, sum(v) as total from s group by k",
+            HasKey ? new JsonObject { ["key"] = new JsonArray("k") } : []);
         for (var level = 2; level <= Levels; level++)
             await app.DefineViewAsync($"v{level}", $"select left(k, {4 - level}) as k, sum(n)::bigint as n from v{level - 1} group by all");
         if (HasAlert) await app.DefineAlertAsync(Top, "n < 0");

@@ -88,14 +88,16 @@ internal sealed class ViewProcessor : IPartitionProcessor
             _settledAt = await CatchUpAsync(isFlush: false, cancellationToken);
         }
         while (_readers.Zip(before).Any(view => !view.First.Position.IsAt(view.Second))
-            && _readers.Zip(_settledAt).Any(view => IsBehind(view.First, view.Second) || view.First.Position.Version < view.Second.Table.Version));
+            && _readers.Zip(_settledAt, (reader, head) => IsBehind(reader, head) || reader.Position.Version < head.Table.Version)
+                .Contains(true));
         await PassTimeAsync(cancellationToken);
     }
 
     public RestNote Describe() => new()
     {
         DueAt = Read is null ? null : ClockDueAt(),
-        Views = _readers.Zip(_settledAt).DistinctBy(view => view.First.View).ToDictionary(view => view.First.View, view => view.Second.Version),
+        Views = _readers.Zip(_settledAt).DistinctBy(view => view.First.View)
+            .ToDictionary(view => view.First.View, view => view.Second.Version),
     };
 
     private DateTimeOffset? ClockDueAt() => HasWatermark

@@ -76,6 +76,7 @@ internal sealed class SharedReads<TKey, TValue>
 
     public void RemoveAll(Func<TValue, bool> isOutdated)
     {
-        foreach (var read in _reads.Where(read => read.Value.IsCompletedSuccessfully && isOutdated(read.Value.Result))) _reads.TryRemove(read);
+        foreach (var read in _reads.Where(read => read.Value.IsCompletedSuccessfully && isOutdated(read.Value.Result)))
+            _reads.TryRemove(read);
     }
 }

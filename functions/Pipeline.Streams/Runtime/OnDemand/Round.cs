@@ -55,7 +55,8 @@ internal sealed partial class Round(StreamCatalog catalog, PartitionWorkers work
         await workers.TrimAsync();
     }
 
-    private bool MustRelease(PartitionWorker worker) => !_running.Any(stream => stream.Name == worker.Place.Stream && stream.ETag == worker.Stream.ETag)
+    private bool MustRelease(PartitionWorker worker) =>
+        !_running.Any(stream => stream.Name == worker.Place.Stream && stream.ETag == worker.Stream.ETag)
         || (worker.IsOwner ? _leases?.MayRetain(worker.Place) == false : !worker.IsResting && !worker.IsBusy);
 
     // Each stream comes after the streams of the views that it reads.
@@ -93,7 +94,7 @@ internal sealed partial class Round(StreamCatalog catalog, PartitionWorkers work
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
             LogStream(e, stream.Name);
-            await Task.WhenAll(workers.All.Where(worker => worker.Place.Stream == stream.Name && worker.IsOwner).Select(workers.RemoveAsync));
+            await Task.WhenAll(workers.All.Where(one => one.Place.Stream == stream.Name && one.IsOwner).Select(workers.RemoveAsync));
         }
     }
 
@@ -103,7 +104,8 @@ internal sealed partial class Round(StreamCatalog catalog, PartitionWorkers work
     private RestNote? NoteOf(StreamPlace place) => workers.Find(place) is { IsOwner: true } own ? own.Note : _leases!.NoteOf(place);
 
     private static Dictionary<int, long> SentBy(Dictionary<StreamPlace, RestNote?> notes) => notes
-        .Where(one => one is { Key.Stage: StreamStage.Input, Value: not null }).ToDictionary(one => one.Key.Partition, one => one.Value!.Commit);
+        .Where(one => one is { Key.Stage: StreamStage.Input, Value: not null })
+        .ToDictionary(one => one.Key.Partition, one => one.Value!.Commit);
 
     // A partition of the shuffle that has all earlier messages need not scan those of other streams since its last one.
     private async Task<Dictionary<StreamPlace, long>> FindFirstMessagesAsync(
@@ -128,7 +130,8 @@ internal sealed partial class Round(StreamCatalog catalog, PartitionWorkers work
         var worker = workers.Find(place);
         if (worker is { IsOwner: true }) return !worker.IsCatchingUp;
         if (wakes) return note is null ? _leases!.IsFree(place) : await HasWorkAsync(stream, place, note, ct);
-        return worker?.Note?.DueAt <= services.Time.GetUtcNow() || (stream.ReadsViewAt(place) && stream.Definition.Hubs.Any(_changed.ContainsKey));
+        return worker?.Note?.DueAt <= services.Time.GetUtcNow()
+            || (stream.ReadsViewAt(place) && stream.Definition.Hubs.Any(_changed.ContainsKey));
     }
 
     private async Task<bool> HasWorkAsync(ActiveStream stream, StreamPlace place, RestNote note, CancellationToken ct)
@@ -142,7 +145,8 @@ internal sealed partial class Round(StreamCatalog catalog, PartitionWorkers work
 
         if (place.Stage == StreamStage.Shuffle || stream.ReadsViewAt(place)) return false;
         var (source, partition) = HubPartition.Of(place.Partition);
-        var (log, read) = (await _logs.RangeAsync(stream.Spec.Sources[source].Hub, partition, ct), note.Positions.GetValueOrDefault(place.Partition, -1));
+        var log = await _logs.RangeAsync(stream.Spec.Sources[source].Hub, partition, ct);
+        var read = note.Positions.GetValueOrDefault(place.Partition, -1);
         // A log that ends before the position has been replaced, which the partition must report.
         return log.Last > read || (log.Last < read && log.Last >= log.First);
     }
@@ -184,7 +188,8 @@ internal sealed partial class Round(StreamCatalog catalog, PartitionWorkers work
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
-            if (e is not (PartitionInterruptedException or RestartException)) LogPartition(e, worker.Place.Stream, worker.Place.Origin(0).Place);
+            if (e is not (PartitionInterruptedException or RestartException))
+                LogPartition(e, worker.Place.Stream, worker.Place.Origin(0).Place);
             await scheduler.RecoverAsync(worker);
             await worker.RestAsync();
         }

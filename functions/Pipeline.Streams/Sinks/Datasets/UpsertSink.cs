@@ -35,7 +35,8 @@ internal sealed class UpsertSink(string dataset, IReadOnlyList<string> key, Stre
         var own = new Upsert(outputs, fence);
         _waiting.Enqueue(own);
         // Neither wait can be cancelled: another partition may be reading the outputs' files.
-        await services.Working.WaitForOthersAsync(new StreamPlace(own.Last.Stream, own.Last.Generation, own.Last.Stage, own.Last.Partition));
+        await services.Working.WaitForOthersAsync(
+            new StreamPlace(own.Last.Stream, own.Last.Generation, own.Last.Stage, own.Last.Partition));
         await _turn.WaitAsync(CancellationToken.None);
         try
         {

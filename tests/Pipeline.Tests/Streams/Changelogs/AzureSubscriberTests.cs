@@ -19,7 +19,8 @@ public sealed class AzureSubscriberTests
         {
             var analyst = await app.Cluster.AddUserAsync("analyst", "analyst");
             await app.RunAsync(
-                "create source ticks (k text) with (hub = 'events')", "create materialized view seen as select k, count(*) from ticks group by k",
+                "create source ticks (k text) with (hub = 'events')",
+                "create materialized view seen as select k, count(*) from ticks group by k",
                 "revoke all on seen from public");
             await PostAsync("first");
             app.Cluster.ExpireCaches();
@@ -47,7 +48,8 @@ public sealed class AzureSubscriberTests
         }
 
         async Task<ViewChanges> ReadAsync(int host, string cursor) => JsonSerializer.Deserialize<ViewChanges>(
-            (await app.Cluster.Hosts[host].SendAsync(HttpMethod.Get, $"datasets/seen/changes?cursor={cursor}")).Body, JsonSerializerOptions.Web)!;
+            (await app.Cluster.Hosts[host].SendAsync(HttpMethod.Get, $"datasets/seen/changes?cursor={cursor}")).Body,
+            JsonSerializerOptions.Web)!;
     }
 
     [Fact]
