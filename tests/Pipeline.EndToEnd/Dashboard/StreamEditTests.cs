@@ -90,6 +90,51 @@ public sealed class StreamEditTests(DashboardSite site)
         }
     }
 
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Page_OfALiveView_AsksOnlyWhenTheAppSays_AndNotWhileHidden()
+    {
+        await using var app = await RunningApp.StartAsync();
+        await app.ExecuteAsync(
+            "create source s (n int) with (hub = 'events')", "create materialized view sold as select sum(n) as n from s");
+        await app.ExecuteAsync("flush");
+        await using var tab = await site.OpenAsync("/streams", app: app);
+        await tab.Page.Clock.InstallAsync();
+        await tab.Page.EvaluateAsync("""
+            () => {
+              const send = fetch;
+              window.asked = { changes: 0, state: 0 };
+              window.fetch = async (...request) => {
+                const route = new URL(request[0], location).pathname.split("/").pop();
+                asked[route]++;
+                const response = await send(...request);
+                return route === "changes" ? Response.json({ ...await response.json(), retryAfterSeconds: 100 }) : response;
+              };
+            }
+            """);
+        await tab.GoAsync("/streams/sold");
+        await tab.SeesAsync("Live rows");
+        await tab.Page.Clock.RunForAsync(5_000);
+        var before = await CountAsync();
+
+        await tab.Page.Clock.RunForAsync(30_000);
+        Assert.Equal([1, before[1]], await CountAsync());
+        await HideAsync(true);
+        await tab.Page.Clock.RunForAsync(200_000);
+        Assert.Equal([1, before[1]], await CountAsync());
+        await HideAsync(false);
+        Assert.Equal(2, (await CountAsync())[0]);
+
+        Task<int[]> CountAsync() => tab.Page.EvaluateAsync<int[]>("() => [asked.changes, asked.state]");
+
+        Task HideAsync(bool isHidden) => tab.Page.EvaluateAsync("""
+            value => {
+              Object.defineProperty(document, "hidden", { value, configurable: true });
+              document.dispatchEvent(new Event("visibilitychange"));
+            }
+            """, isHidden);
+    }
+
     private static string Spec(string query) => $$"""
         {
           "name": "totals", "hub": "trades",
