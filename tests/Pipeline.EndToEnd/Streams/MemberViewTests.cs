@@ -13,11 +13,13 @@ public sealed class MemberViewTests
     private static readonly string[] s_triggers = ["StreamHub1", "StreamHub2", "StreamHub3", "StreamHub4", "StreamShuffle"];
 
     [SkippableTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Traffic_WithAKillWhileEventsFlow_EqualsItsBatchQueries(bool scalesOut)
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public async Task Traffic_WithAKillWhileEventsFlow_EqualsItsBatchQueries(bool scalesOut, bool isOnDemand)
     {
-        await using var cluster = await StartAsync(scalesOut);
+        await using var cluster = await StartAsync(scalesOut, isOnDemand);
         var script = Sample("traffic/traffic.sql").Replace("hub = 'readings'", "hub = 'events'", StringComparison.Ordinal);
         var events = Sample("traffic/readings.sql");
         await cluster.ValuesAsync(0, $"{script} create materialized view changes as {Changes}; create table sent as {events}; select 1");
@@ -54,11 +56,12 @@ public sealed class MemberViewTests
             """);
     }
 
-    private static async Task<EqualMembers> StartAsync(bool scalesOut)
+    private static async Task<EqualMembers> StartAsync(bool scalesOut, bool isOnDemand = false)
     {
         var disabled = s_triggers.Select(trigger => ($"AzureWebJobs.{trigger}.Disabled", "true"));
         // A cluster has hubs only for its enabled triggers, unless they are declared.
         var hubs = ((string[])["events", "pipeline-shuffle"]).Select(hub => ($"Pipeline__EventHubs__Hubs__{hub}__Partitions", "2"));
+        if (isOnDemand) hubs = hubs.Append(("WEBSITE_SITE_NAME", "as-on-azure"));
         var cluster = await EqualMembers.StartAsync(scalesOut ? [.. hubs] : [.. hubs, ("PipelineStreamScaleOut", "false"), .. disabled]);
         await cluster.Members[2].Process.KillAsync();
         return cluster;
