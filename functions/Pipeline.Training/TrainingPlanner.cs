@@ -32,7 +32,10 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
             spec = VisionModels.Complete(spec);
             // Default features are not known yet; any number of them tells whether the layers fit together.
             if (!spec.Model.IsEstimator)
-                programs.Build(spec.Model, spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape(), spec.Outputs());
+            {
+                var shape = spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape();
+                await pretrained.CheckWeightsAsync(spec, programs.Build(spec.Model, shape, spec.Outputs()), cancellationToken);
+            }
         }
         catch (SpecException e)
         {

@@ -21,7 +21,12 @@ internal sealed class DriftCheck(IObjectStore store, IDriftNotifier? notifier)
     /// <exception cref="DriftException">The job must fail.</exception>
     public async Task<IReadOnlyList<ColumnDrift>?> RunAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        if (plan.Score is not { } score || await SumAsync(run, ct) is not { Rows: > 0 } counts)
+        if (plan.Score is not { } score)
+            return null;
+        var counts = await SumAsync(run, ct);
+        if (counts.Unreadable is { } unreadable)
+            ReadWarnings.Add([unreadable.Describe()]);
+        if (counts.Rows == 0)
             return null;
         var report = counts.Report(score.Options.DriftTolerance);
         if (ReadWarnings.Join(null, DriftCounts.WarningsOf(report)) is not { } warnings)

@@ -161,6 +161,6 @@ internal sealed class CommandCommitter(
         if (files.Count > 1)
             throw new CommandException($"{files.Count:N0} files match '{output.Files}', but a model is one file.", "Narrow output.files.");
         statistics["version"] =
-            await models.ImportAsync(output.Model!, run.Staged() + files[0].Name, output.Features, output.Classes, run, ct);
+            await models.ImportAsync(output.Model!, run.Staged() + files[0].Name, output.Features, output.Classes, output.Image, run, ct);
     }
 }

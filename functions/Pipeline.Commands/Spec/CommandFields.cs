@@ -109,6 +109,23 @@ internal static class CommandFields
     public static readonly SpecField<IReadOnlyList<string>> OutputClasses =
         OutputTable.Texts("classes", "The names of the model's classes, in the order of its outputs.", maxCount: 10_000);
 
+    public static readonly SpecTable ImageTable = new();
+
+    public static readonly SpecField<bool> ImageExif =
+        ImageTable.Flag("exif", true, "Whether photos are turned as their EXIF orientation says.");
+
+    public static readonly SpecField<int?> ImageResize = ImageTable.Integer(
+        "resize", 1, 4_096, "Scales the shorter side to this many pixels, and crops the centre. By default, a file is stretched.");
+
+    public static readonly SpecField<IReadOnlyList<double>?> ImageMean = ImageTable.Numbers(
+        "mean", 0, 1, ImageSteps.ImageNet, "What is subtracted from each channel, whose values run from 0 to 1.", maxCount: 3);
+
+    public static readonly SpecField<IReadOnlyList<double>?> ImageStd =
+        ImageTable.Numbers("std", 0.001, 1, ImageSteps.ImageNet, "What each channel is then divided by.", maxCount: 3);
+
+    public static readonly SpecField<SpecReader?> OutputImage =
+        OutputTable.Section("image", ImageTable, "How photos become the input of the model.");
+
     public static readonly SpecField<SpecReader?> Output =
         Table.Section("output", OutputTable, "Files that are committed to a dataset or a model when the job ends.");
 

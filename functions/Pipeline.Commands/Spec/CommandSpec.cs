@@ -100,6 +100,9 @@ internal sealed record OutputSpec(string Files, string? Dataset, string Mode, st
     public IReadOnlyList<string>? Features { get; init; }
 
     public IReadOnlyList<string>? Classes { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImageSteps? Image { get; init; }
 }
 
 /// <summary>Ranks that start together.</summary>

@@ -133,16 +133,24 @@ internal static class CommandSpecReader
             reader.Fault(null, "Set exactly one of 'dataset' and 'model'.");
         Check(reader, "dataset", dataset);
         Check(reader, "model", model);
-        foreach (var field in (model is null ? ["features", "classes"] : (string[])["mode", "sameColumns"]).Where(reader.Has))
+        foreach (var field in (model is null ? ["features", "classes", "image"] : (string[])["mode", "sameColumns"]).Where(reader.Has))
             reader.Fault(field, $"'{field}' applies to a {(model is null ? "model" : "dataset")}. Remove it.");
         var output = new OutputSpec(Path(reader, F.OutputFiles) ?? "", dataset, reader.Read(F.OutputMode), model)
         {
             SameColumns = reader.Read(F.OutputSameColumns),
             Features = reader.Read(F.OutputFeatures) is { Count: > 0 } features ? features : null,
             Classes = reader.Read(F.OutputClasses) is { Count: > 0 } classes ? classes : null,
+            Image = reader.Read(F.OutputImage) is { } image ? ReadImage(image) : null,
         };
         reader.End();
         return output;
+    }
+
+    private static ImageSteps ReadImage(SpecReader reader)
+    {
+        var steps = new ImageSteps(reader.Read(F.ImageExif), reader.Read(F.ImageResize), reader.Read(F.ImageMean), reader.Read(F.ImageStd));
+        reader.End();
+        return steps;
     }
 
     private static GangSpec ReadGang(SpecReader reader)

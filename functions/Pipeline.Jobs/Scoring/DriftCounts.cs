@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Jobs;
 
@@ -38,12 +39,17 @@ internal sealed record DriftCounts(long Rows, IReadOnlyList<DriftCount> Counts)
     /// <summary>The distributions of features and predictions; none for a model that has stored none.</summary>
     public IReadOnlyList<DriftHistogram> Histograms { get => field ?? []; init; }
 
+    /// <summary>The rows that have no prediction because of their images; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UnreadableImages? Unreadable { get; init; }
+
     public DriftCounts Add(DriftCounts other)
     {
         var sums = Counts.Concat(other.Counts).GroupBy(count => (count.Column, count.Kind))
             .Select(same => same.First() with { Rows = same.Sum(count => count.Rows) });
         var histograms = Histograms.Concat(other.Histograms).GroupBy(one => one.Column).Select(same => same.Aggregate((a, b) => a.Add(b)));
-        return new DriftCounts(Rows + other.Rows, [.. sums]) { Histograms = [.. histograms] };
+        var unreadable = Unreadable?.Add(other.Unreadable) ?? other.Unreadable;
+        return new DriftCounts(Rows + other.Rows, [.. sums]) { Histograms = [.. histograms], Unreadable = unreadable };
     }
 
     /// <summary>The shares by column: first those with a warning, then by their increase.</summary>

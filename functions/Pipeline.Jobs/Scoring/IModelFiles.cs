@@ -15,6 +15,6 @@ internal interface IModelFiles
     /// <summary>Makes a version of a file in the container of jobs. Done twice for a run, it is the same version.</summary>
     /// <exception cref="SpecException">The file cannot be used.</exception>
     Task<int> ImportAsync(
-        string name, string path, IReadOnlyList<string>? features, IReadOnlyList<string>? classes, JobRun run,
+        string name, string path, IReadOnlyList<string>? features, IReadOnlyList<string>? classes, ImageSteps? image, JobRun run,
         CancellationToken cancellationToken);
 }

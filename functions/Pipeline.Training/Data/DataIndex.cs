@@ -92,6 +92,7 @@ public sealed record DataIndex(
         var choices = TrainingChoices.Of(spec, reports);
         spec = choices.Apply(spec);
         reports = InferredLabels.WithClassCounts(reports, spec.Data.Label);
+        SkippedIn(reports)?.EnsureNoClassIsLost(spec.Data.Label, reports);
 
         if (federated && StrategySpec.Participants(spec.Strategy.Fraction, shards.Count) is var participants && participants > TrainingSpec.MostWorkers)
             throw new TrainingException($"{participants} workers would take part in each round; the limit is {TrainingSpec.MostWorkers}.", "Lower strategy.fraction.");

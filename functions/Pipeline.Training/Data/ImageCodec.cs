@@ -6,7 +6,6 @@ namespace Pipeline.Training;
 /// <summary>Reads images: raw bytes, or files of the usual formats, which may have any size.</summary>
 internal static class ImageCodec
 {
-    // A small file may say that it is a huge picture: beyond this it is never unfolded.
     private const long MostPixels = 100_000_000;
 
     /// <summary>Adds an image's values, channel by channel, row by row.</summary>
@@ -19,6 +18,11 @@ internal static class ImageCodec
             AddPlanes(pixels, bytes, image.Channels);
             return;
         }
+        if (TiffImage.Is(bytes))
+        {
+            DecodeTiff(pixels, bytes, image);
+            return;
+        }
         using var data = SKData.CreateCopy(bytes);
         // Skia has parsers for more formats, such as camera RAW, which must never see a user's bytes.
         using var codec = IsSupported(bytes) ? SKCodec.Create(data) : null;
@@ -26,8 +30,38 @@ internal static class ImageCodec
             Decode(pixels, codec, bytes, image);
         else if (isEncoded)
             throw new InvalidDataException("is a corrupt PNG or JPEG.");
+        else if (IsHeif(bytes))
+            throw new InvalidDataException($"is HEIC or AVIF, which cannot be read. {AdviseConversion("*.heic")}");
         else
             throw new InvalidDataException($"has {bytes.Length} bytes. It is not PNG or JPEG, and a raw image would have {image.Width} × {image.Height} × {image.Channels} = {image.Bytes}.");
+    }
+
+    /// <summary>Why a file cannot be decoded, as a sentence without its subject; null if nothing speaks against it.</summary>
+    /// <remarks>A JPEG or PNG file that has its end marker is not decoded, which would double the time that a training takes.</remarks>
+    public static string? FaultOf(ReadOnlySpan<byte> file)
+    {
+        if (file.IsEmpty) return "is empty.";
+        if (!IsSupported(file) && !TiffImage.Is(file) && !IsHeif(file)) return "is not an image, whatever its name says.";
+        if (HasEndMarker(file)) return null;
+        try
+        {
+            AddTo([], file, new ImageSpec("", 1, 1, 1) { MaxValue = ushort.MaxValue });
+            return null;
+        }
+        catch (InvalidDataException e)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>The command that turns photos of other formats into JPEG.</summary>
+    public static string AdviseConversion(string glob) =>
+        $"Convert such photos in each folder, for instance with ImageMagick: magick mogrify -format jpg {glob}";
+
+    /// <summary>Rejects a small file that says that it is a huge picture, before it is unfolded.</summary>
+    public static void CheckSize(long width, long height)
+    {
+        if (width * height > MostPixels) throw new InvalidDataException($"has {width} × {height} pixels; the limit is {MostPixels:N0}.");
     }
 
     /// <summary>Whether a file starts as PNG, JPEG, WebP, GIF or BMP does.</summary>
@@ -40,14 +74,28 @@ internal static class ImageCodec
 
     private static bool IsPng(ReadOnlySpan<byte> bytes) => bytes.Length > 8 && bytes[0] == 0x89 && bytes[1..4].SequenceEqual("PNG"u8);
 
+    private static bool IsHeif(ReadOnlySpan<byte> bytes) => bytes.Length > 12 && bytes[4..8].SequenceEqual("ftyp"u8);
+
+    // A JPEG's thumbnail has an end marker too, so the one that counts follows the last scan.
+    private static bool HasEndMarker(ReadOnlySpan<byte> file)
+    {
+        if (IsPng(file)) return file[..^4].EndsWith("IEND"u8);
+        var lastScan = IsJpeg(file) ? file.LastIndexOf((ReadOnlySpan<byte>)[0xff, 0xda]) : -1;
+        return lastScan >= 0 && file[lastScan..].IndexOf((ReadOnlySpan<byte>)[0xff, 0xd9]) >= 0;
+    }
+
+    private static SKEncodedOrigin OriginFor(ImageSpec image, SKEncodedOrigin stored) =>
+        image.Preprocessing is { Exif: true } ? stored : SKEncodedOrigin.TopLeft;
+
+    private static bool IsTransformed(int width, int height, SKEncodedOrigin origin, ImageSpec image) =>
+        (width, height) != (image.Width, image.Height) || origin != SKEncodedOrigin.TopLeft || image.Preprocessing?.Resize is not null;
+
     private static void Decode(List<byte> pixels, SKCodec codec, ReadOnlySpan<byte> bytes, ImageSpec image)
     {
         var (width, height) = (codec.Info.Width, codec.Info.Height);
-        if ((long)width * height > MostPixels)
-            throw new InvalidDataException($"has {width} × {height} pixels; the limit is {MostPixels:N0}.");
-        var origin = image.Preprocessing is { Exif: true } ? codec.EncodedOrigin : SKEncodedOrigin.TopLeft;
-        var isTransformed =
-            (width, height) != (image.Width, image.Height) || origin != SKEncodedOrigin.TopLeft || image.Preprocessing?.Resize is not null;
+        CheckSize(width, height);
+        var origin = OriginFor(image, ImageOrientation.Find(bytes, codec.EncodedFormat) ?? codec.EncodedOrigin);
+        var isTransformed = IsTransformed(width, height, origin, image);
         // Colours count as they are, however transparent.
         var hasAlpha = codec.Info.AlphaType != SKAlphaType.Opaque;
         var is16Bit = IsPng(bytes) && Png16.Is(bytes);
@@ -58,9 +106,24 @@ internal static class ImageCodec
             Decode16(bytes, whole, image.MaxValue);
         else if (codec.GetPixels(whole.Info, whole.GetPixels()) != SKCodecResult.Success)
             throw new InvalidDataException($"is a corrupt {codec.EncodedFormat.ToString().ToUpperInvariant()}.");
+        if (hasAlpha && codec.EncodedFormat == SKEncodedImageFormat.Gif)
+            GifTransparency.RestoreColour(bytes, whole);
         var decoded = isTransformed
             ? Fit(new RgbaImage(whole.GetPixelSpan(), width, height).Upright(origin), image)
             : whole.GetPixelSpan();
+        AddPlanes(pixels, decoded, image, isGrey);
+    }
+
+    private static void DecodeTiff(List<byte> pixels, ReadOnlySpan<byte> bytes, ImageSpec image)
+    {
+        var stored = TiffImage.Decode(bytes, image.MaxValue, out var orientation);
+        var origin = OriginFor(image, orientation);
+        var decoded = IsTransformed(stored.Width, stored.Height, origin, image) ? Fit(stored.Upright(origin), image) : stored.Pixels;
+        AddPlanes(pixels, decoded, image, isGrey: false);
+    }
+
+    private static void AddPlanes(List<byte> pixels, ReadOnlySpan<byte> decoded, ImageSpec image, bool isGrey)
+    {
         var step = isGrey ? 1 : 4;
         CollectionsMarshal.SetCount(pixels, pixels.Count + image.Bytes);
         var planes = CollectionsMarshal.AsSpan(pixels)[^image.Bytes..];

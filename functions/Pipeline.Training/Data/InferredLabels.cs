@@ -56,6 +56,8 @@ internal sealed class InferredLabels(LabelSpec label)
             return [];
         if (names.Count > LabelSpec.MaxClasses)
             throw TooMany(label);
+        if (names.Count < 2 && reports.Select(r => r.Skipped).Aggregate(SkippedImages.Add) is { } skipped)
+            throw new TrainingException($"Only one class has images that can be read. {skipped.Describe()}", "Fix the files.");
         return names.Count < 2
             ? throw new TrainingException($"The label '{label.Column}' has the same value in every row.", "Fix data.label or data.where.")
             : [.. label.IsText ? names.Order(StringComparer.Ordinal) : names.OrderBy(Number)];

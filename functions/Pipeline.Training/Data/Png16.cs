@@ -30,12 +30,19 @@ internal static class Png16
         {
             throw new InvalidDataException("is a corrupt PNG.", e);
         }
-        if (maxValue is null && largest is > 0 and < Dark)
-        {
-            throw new InvalidDataException($"is a 16-bit PNG whose largest value is {largest} of 65535, so it would be nearly black. "
-                + "Train with data.image.maxValue set to the value of white, such as 4095 for 12 bits, or 65535 to keep it dark.");
-        }
+        CheckBrightness("PNG", largest, maxValue);
     }
+
+    /// <summary>Rejects an image of 16 bits that would be nearly black, unless the spec says what white is.</summary>
+    public static void CheckBrightness(string format, int largest, int? maxValue)
+    {
+        if (maxValue is not null || largest is 0 or >= Dark) return;
+        throw new InvalidDataException($"is a 16-bit {format} whose largest value is {largest} of 65535, so it would be nearly black. "
+            + "Train with data.image.maxValue set to the value of white, such as 4095 for 12 bits, or 65535 to keep it dark.");
+    }
+
+    /// <summary>A value of 16 bits in 8.</summary>
+    public static byte Narrow(int value, int white) => (byte)Math.Min(255, value * 256 / (white + 1));
 
     private static int Unpack(ReadOnlySpan<byte> png, Span<byte> rgba, int white)
     {
@@ -62,7 +69,7 @@ internal static class Png16
                     {
                         int value = BinaryPrimitives.ReadUInt16BigEndian(row.AsSpan(((column + 1) * step) + (2 * (channel % colours))));
                         largest = Math.Max(largest, value);
-                        pixel[channel] = (byte)Math.Min(255, value * 256 / (white + 1));
+                        pixel[channel] = Narrow(value, white);
                     }
                     pixel[3] = 255;
                 }

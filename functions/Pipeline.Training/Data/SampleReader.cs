@@ -17,6 +17,9 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
     /// <summary>What <see cref="Read"/> has left out; null for nothing.</summary>
     public SkippedImages? Skipped { get; private set; }
 
+    /// <summary>What is wrong with the image of the row that <see cref="ReadUsable"/> has read last; null if nothing is.</summary>
+    public string? LastImageFault { get; private set; }
+
     /// <summary>Empty samples of the right width.</summary>
     public static Samples Empty(DataSpec data) => new(data.Image?.Bytes ?? data.Features.Count, data.Image is not null);
 
@@ -92,7 +95,8 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         var before = samples.Pixels.Count;
         try
         {
-            if (AddImage(samples, reader, data.Image!) is not null)
+            LastImageFault = AddImage(samples, reader, data.Image!);
+            if (LastImageFault is not null)
                 return false;
             Add(samples, reader, 0, _ => "");
             return true;
@@ -203,7 +207,18 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
                 "Fix the file or data.image, filter out such rows with data.where, or set data.image.skipCorrupt.");
         }
         // The model keeps this warning, and its readers may not see the table's values, so it has no file name.
-        Skipped = SkippedImages.Add(Skipped, new SkippedImages(1, $"{row} {fault}"));
+        Skipped = SkippedImages.Add(Skipped, new SkippedImages(1, $"{row} {fault}") { Labels = ClassOf(reader) is { } own ? [own] : null });
+    }
+
+    // The name of the current row's class; null if the label cannot be one.
+    private string? ClassOf(DbDataReader reader)
+    {
+        var column = 1 + data.Features.Count;
+        if (reader.IsDBNull(column)) return null;
+        if (data.Label.IsText) return reader.GetString(column);
+        var value = reader.GetDouble(column);
+        if (!InferredLabels.IsInteger(value)) return null;
+        return data.Label.Inferred is null ? data.Label.Classes.ElementAtOrDefault((int)value) : DataIndex.Name((int)value);
     }
 
     private static TrainingException Wrong(int row, Func<int, string> where, string what) =>

@@ -18,12 +18,15 @@ internal sealed class OnnxModelFiles(IServiceProvider services, IObjectStore sto
     }
 
     public async Task<int> ImportAsync(
-        string name, string path, IReadOnlyList<string>? features, IReadOnlyList<string>? classes, JobRun run,
+        string name, string path, IReadOnlyList<string>? features, IReadOnlyList<string>? classes, ImageSteps? image, JobRun run,
         CancellationToken cancellationToken)
     {
         if ((await store.FindAsync(JobFiles.Container, path, cancellationToken))?.Length > ModelImport.MaxBytes)
             throw new SpecException("/output/files", $"A model's ONNX file may have at most {ByteSize.Format(ModelImport.MaxBytes)}.");
-        var request = new ModelImport(await store.ReadAllAsync(JobFiles.Container, path, cancellationToken), features, classes);
+        var request = new ModelImport(await store.ReadAllAsync(JobFiles.Container, path, cancellationToken), features, classes)
+        {
+            Image = image?.ToJson(),
+        };
         var use = await services.GetRequiredService<JobService>().FindUseAsync(run.JobId, cancellationToken);
         var importer = new ModelImporter(services.GetRequiredService<ModelPublisher>(), store, time)
         {

@@ -45,6 +45,11 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
         return (spec, spec.Data.Label.Inferred is null ? parent.For(spec) : parent);
     }
 
+    /// <summary>Checks the initial weights of a network for images. Only the rows tell the inputs of other networks.</summary>
+    /// <exception cref="SpecException">The file does not fit.</exception>
+    internal Task CheckWeightsAsync(TrainingSpec spec, Network network, CancellationToken ct) =>
+        spec is { Data.Image: not null, Model.From: null } ? InitialWeights.CheckAsync(store, spec.Model, network, ct) : Task.CompletedTask;
+
     private static ImageSpec? Image(ImageSpec? image, ModelDocument parent)
     {
         if (image?.Preprocessing?.Inherit(parent.Data.Image?.Preprocessing) is not { } steps)

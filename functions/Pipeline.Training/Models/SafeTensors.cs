@@ -40,30 +40,32 @@ internal static class SafeTensors
 
     /// <summary>Reads the tensors, converted to 32-bit floats.</summary>
     /// <exception cref="InvalidDataException">It is no such file, or a damaged one.</exception>
-    public static IReadOnlyDictionary<string, (long[] Shape, float[] Values)> Read(ReadOnlySpan<byte> bytes)
+    public static IReadOnlyDictionary<string, (long[] Shape, float[] Values)> Read(byte[] bytes) =>
+        Open(new MemoryStream(bytes)).ToDictionary(tensor => tensor.Key, tensor => (tensor.Value.Shape, tensor.Value.Read()));
+
+    /// <summary>Reads the header. The tensors read their values from the stream.</summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static Dictionary<string, StoredTensor> Open(Stream file)
     {
-        if (bytes.Length < 8 || BinaryPrimitives.ReadInt64LittleEndian(bytes) is var length && (length < 2 || length > LongestHeader || length > bytes.Length - 8))
+        var length = file.Length < 8 ? 0 : BinaryPrimitives.ReadInt64LittleEndian(StoredTensor.ReadBytes(file, 0, 8));
+        if (length < 2 || length > LongestHeader || length > file.Length - 8)
             throw new InvalidDataException("Not a safetensors file: the header does not fit in the file.");
-        var data = bytes[(8 + (int)length)..];
-        var tensors = new Dictionary<string, (long[], float[])>(StringComparer.Ordinal);
+        var data = 8 + length;
+        var tensors = new Dictionary<string, StoredTensor>(StringComparer.Ordinal);
         try
         {
-            using var header = JsonDocument.Parse(bytes.Slice(8, (int)length).ToArray());
+            using var header = JsonDocument.Parse(StoredTensor.ReadBytes(file, 8, length));
             foreach (var entry in header.RootElement.EnumerateObject().Where(e => e.Name != "__metadata__"))
             {
                 var shape = entry.Value.GetProperty("shape").EnumerateArray().Select(s => s.GetInt64()).ToArray();
                 var (start, end) = (entry.Value.GetProperty("data_offsets")[0].GetInt64(), entry.Value.GetProperty("data_offsets")[1].GetInt64());
                 var type = entry.Value.GetProperty("dtype").GetString();
-                long size = type switch
-                {
-                    "F16" or "BF16" => 2,
-                    "F32" => 4,
-                    "F64" or "I64" => 8,
-                    _ => throw new InvalidDataException($"Tensor '{entry.Name}' is not float32, float16, bfloat16 or float64."),
-                };
-                if (start < 0 || end < start || end > data.Length || shape.Aggregate(size, (a, b) => checked(a * b)) != end - start)
+                long size = StoredTensor.SizeOf(type)
+                    ?? throw new InvalidDataException($"Tensor '{entry.Name}' is not float32, float16, bfloat16 or float64.");
+                if (start < 0 || end < start || end > file.Length - data || shape.Aggregate(size, (a, b) => checked(a * b)) != end - start)
                     throw new InvalidDataException($"Tensor '{entry.Name}' does not match its shape or the file size.");
-                tensors[entry.Name] = (shape, ToFloats(data[(int)start..(int)end], type));
+                tensors[entry.Name] =
+                    new(shape, () => StoredTensor.ToFloats(StoredTensor.ReadBytes(file, data + start, end - start), type!));
             }
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or IndexOutOfRangeException or FormatException or OverflowException)
@@ -72,13 +74,4 @@ internal static class SafeTensors
         }
         return tensors;
     }
-
-    private static float[] ToFloats(ReadOnlySpan<byte> data, string type) => type switch
-    {
-        "F16" => Array.ConvertAll(MemoryMarshal.Cast<byte, Half>(data).ToArray(), value => (float)value),
-        "BF16" => Array.ConvertAll(MemoryMarshal.Cast<byte, ushort>(data).ToArray(), bits => BitConverter.Int32BitsToSingle(bits << 16)),
-        "F64" => Array.ConvertAll(MemoryMarshal.Cast<byte, double>(data).ToArray(), value => (float)value),
-        "I64" => Array.ConvertAll(MemoryMarshal.Cast<byte, long>(data).ToArray(), value => (float)value),
-        _ => MemoryMarshal.Cast<byte, float>(data).ToArray(),
-    };
 }

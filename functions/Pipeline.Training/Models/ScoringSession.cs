@@ -26,6 +26,9 @@ internal sealed class ScoringSession : IDisposable
     private readonly string _rows;
     private readonly string _scored;
     private readonly string _inputs;
+    private readonly List<(long Row, string Fault)> _firstUnreadable = [];
+    private long _unreadable;
+    private long _rowsRead;
     private bool _isSetUp;
 
     /// <param name="model">The model.</param>
@@ -101,10 +104,14 @@ internal sealed class ScoringSession : IDisposable
             ShowAll();
             _session.Execute($"DROP TABLE {Numbered}");
         }
+        if (_unreadable > 0)
+            Drift = (Drift ?? DriftCounts.Empty) with { Unreadable = new(_unreadable, _firstUnreadable.ConvertAll(Describe)) };
 
         void Start()
         {
             reset();
+            _firstUnreadable.Clear();
+            (_unreadable, _rowsRead) = (0, 0);
             OutsideRange = 0;
             Drift = _driftCounter is null ? null : DriftCounts.Empty;
         }
@@ -139,12 +146,27 @@ internal sealed class ScoringSession : IDisposable
         var samples = SampleReader.Empty(document.Data);
         var rejected = SampleReader.Empty(document.Data);
         var used = new List<bool>();
-        _model.CreateReader().ReadUsable(rows, samples, used, _most, () => _driftCounter?.AddRejected(rows, rejected));
+        var reader = _model.CreateReader();
+        reader.ReadUsable(rows, samples, used, _most, () =>
+        {
+            _driftCounter?.AddRejected(rows, rejected);
+            if (reader.LastImageFault is { } fault && ++_unreadable <= UnreadableImages.MaxExamples)
+                _firstUnreadable.Add((_rowsRead + used.Count - 1, fault));
+        });
+        _rowsRead += used.Count;
         OutsideRange += TrainingRange.CountOutside(document, samples);
         var predictions = document.Decide(ModelRuntime.Predict(_model, samples, ct));
         if (_driftCounter is not null)
             Drift = Drift!.Add(_driftCounter.Count(samples, predictions)).Add(_driftCounter.Count(rejected));
         return new ScoredBatch(samples, predictions, used);
+    }
+
+    private string Describe((long Row, string Fault) image)
+    {
+        var file = !Columns.Any(column => column is { Name: SampleSource.FileColumn, Type: "VARCHAR" }) ? null : _session.Read(
+            $"SELECT {SqlText.Name(SampleSource.FileColumn)} FROM {Rows} LIMIT 1 OFFSET {SqlText.Number(image.Row)}",
+            reader => reader.Read() && !reader.IsDBNull(0) ? reader.GetString(0) : null);
+        return file is null ? $"One {image.Fault}" : $"'{file}' {image.Fault}";
     }
 
     // Where a feature fails over some row, halves find which: the others count.
@@ -162,6 +184,7 @@ internal sealed class ScoringSession : IDisposable
             if (end - first == 1)
             {
                 add(new ScoredBatch(SampleReader.Empty(_model.Document.Data), new Predictions(1, [], [], 0), [false]));
+                _rowsRead++;
                 Drift = Drift?.Add(new DriftCounts(1, [new DriftCount("", DriftCounts.Invalid, 1, 0)]));
                 return;
             }

@@ -12,7 +12,7 @@ public sealed record ImageSpec(string Column, int Width, int Height, int Channel
     /// <summary>The size of one image in bytes: one per pixel and channel.</summary>
     public int Bytes => Width * Height * Channels;
 
-    /// <summary>The value of white in 16-bit PNG files; null for 65535, with nearly black images refused.</summary>
+    /// <summary>The value of white in 16-bit PNG and TIFF files; null for 65535, with nearly black images refused.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? MaxValue { get; init; }
 
@@ -32,7 +32,7 @@ public sealed record ImageSpec(string Column, int Width, int Height, int Channel
         public static readonly SpecField<int?> Height = Table.Integer("height", 1, 1_024, "Height in pixels.", required: true);
         public static readonly SpecField<int> Channels = Table.Integer("channels", 1, 3, 1, "1 for grey, 3 for colour.");
         public static readonly SpecField<int?> MaxValue = Table.Integer("maxValue", 1, ushort.MaxValue,
-            "The value of white in 16-bit PNG files, such as 4095 for 12 bits.");
+            "The value of white in 16-bit PNG and TIFF files, such as 4095 for 12 bits.");
         public static readonly SpecField<bool> Exif = Table.Flag("exif", true, "Whether photos are turned as their EXIF orientation says.");
         public static readonly SpecField<int?> Resize = Table.Integer("resize", 1, 4_096,
             "Scales the shorter side to this many pixels, and crops the centre. By default, a file is stretched.");

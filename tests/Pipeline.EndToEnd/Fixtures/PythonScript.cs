@@ -12,11 +12,15 @@ internal static class PythonScript
     public static Task RunWithTorchVisionAsync(string name, params string[] arguments) =>
         RunAsync(("PIPELINE_TEST_TORCHVISION", "torchvision, safetensors and onnxruntime"), name, arguments);
 
-    private static async Task RunAsync((string Variable, string Packages) needs, string name, string[] arguments)
+    public static Task RunWithPyTorchAsync(string name, params string[] arguments) =>
+        RunAsync(("PIPELINE_TEST_PROGRAMS", "PyTorch"), name, arguments, inEnvironment: "bin/python");
+
+    private static async Task RunAsync(
+        (string Variable, string Packages) needs, string name, string[] arguments, string inEnvironment = "")
     {
         var missing = $"This test needs Python with {needs.Packages}; name it in {needs.Variable}.";
         var script = Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", name);
-        var interpreter = Environment.GetEnvironmentVariable(needs.Variable) ?? "python3";
+        var interpreter = Environment.GetEnvironmentVariable(needs.Variable) is { } set ? Path.Combine(set, inEnvironment) : "python3";
         using var python = new Process();
         python.StartInfo = new(interpreter, ["-B", script, .. arguments]) { RedirectStandardError = true };
         try

@@ -4,14 +4,14 @@ using Pipeline.Training;
 
 namespace Pipeline.EndToEnd.Training;
 
-/// <summary>Decoding, turning, resizing and cropping, beside Pillow.</summary>
+/// <summary>Decoding of each format, transparency, turning, resizing and cropping, beside Pillow.</summary>
 public sealed class PhotoPropertyTests
 {
     [SkippableFact]
     public async Task Pixels_OfRandomPhotosInEachOrientation_AreWithinOneOfPillows()
     {
         using var folder = new TemporaryFolder();
-        var count = TestTier.Count(gate: 64, inLongRun: 1_000);
+        var count = TestTier.Count(gate: 160, inLongRun: 1_000);
         await PythonScript.RunAsync("Training/photos.py", folder.Path, $"{TestTier.Seed(1)}", $"{count}");
         var photos = Directory.GetFiles(folder.Path, "*.photo");
 

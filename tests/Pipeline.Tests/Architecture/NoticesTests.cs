@@ -14,6 +14,7 @@ public class NoticesTests
     {
         ["Apache.Avro"] = "Apache-2.0",
         ["BitFaster.Caching"] = "MIT",
+        ["BitMiracle.LibTiff.NET"] = "BSD-3-Clause",
         ["K4os.Compression.LZ4"] = "MIT",
         ["K4os.Compression.LZ4.Streams"] = "MIT",
         ["K4os.Hash.xxHash"] = "MIT",

@@ -21,6 +21,6 @@ public sealed class LocalDatasetTests : IDisposable
         var local = LocalDataset.Read(".", _folder.Path);
 
         Assert.Equal((expected, isFileByName), (string.Join(' ', local.Files.Select(file => file.Path)), local.IsFileByName));
-        Assert.Equal(files.Split(' ').Except(expected.Split(' ')), local.Others);
+        Assert.Equal(files.Split(' ').Except(expected.Split(' ')), local.Account.Skipped);
     }
 }

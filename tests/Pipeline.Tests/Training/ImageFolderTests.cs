@@ -26,7 +26,7 @@ public sealed class ImageFolderTests : IDisposable
 
         var local = LocalDataset.Read("pets", _folder.Path);
 
-        Assert.Equal(["cats/notes.txt"], local.Others);
+        Assert.Equal(["cats/notes.txt"], local.Account.Skipped);
         var file = Assert.Single(local.Files);
         Directory.CreateDirectory(Path.GetDirectoryName(_training.Path("datasets", "pets", "x"))!);
         File.Copy(file.FullPath, _training.Path("datasets", "pets", file.Path));

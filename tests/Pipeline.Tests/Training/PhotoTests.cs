@@ -61,6 +61,17 @@ public sealed class PhotoTests : IDisposable
     }
 
     [Fact]
+    public async Task Class_WhoseImagesAreAllSkipped_FailsTheTraining()
+    {
+        var spec = Spec(""", "skipCorrupt": true """).Replace(
+            "\"label\": \"label\"", "\"label\": \"if(octet_length(image) = 5, 'lost', label)\"", StringComparison.Ordinal);
+
+        var error = await _training.RefusedAsync(spec);
+
+        Assert.Contains("No training image of the class 'lost' can be read. Skipped 2 images", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task FineTuning_TakesThePreprocessingOfItsModel()
     {

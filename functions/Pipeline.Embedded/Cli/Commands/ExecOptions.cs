@@ -34,6 +34,8 @@ internal sealed class ExecOptions
     private readonly Option<string?> _into = Text("--into", "NAME", "The dataset for --rows, or the model for --onnx");
     private readonly Option<string?> _mode = Text("--mode", "MODE", "If the dataset has data: fail, append or replace [default: fail]");
     private readonly Option<string?> _features = Text("--features", "A,B", "The columns that the ONNX model reads");
+    private readonly Option<string?> _classes = Text("--classes", "A,B", "The names of the ONNX model's classes, in order");
+    private readonly PreprocessingOptions _preprocessing = new();
     private readonly Option<string?> _timeout = Text("--timeout", "DURATION", "Kill an attempt after this time [default: 1d]");
     private readonly Option<int?> _retries =
         CommonArguments.Number("--retries", "N", "Start a failed task again up to N times [default: 0; 3 with --ranks]", 0, MaxRetries);
@@ -57,12 +59,13 @@ internal sealed class ExecOptions
         Option[] options =
         [
             _each, _partition, _values, _count, _files, _tables, _model, _env, _artifacts, _stdout, _rows, _onnx, _into, _mode, _features,
-            _required, _inPlace, _staged,
+            _classes, _required, _inPlace, _staged,
             _timeout, _retries, _tolerate, _parallel, _cpus, _memory, _priority, _ranks, _mpi, _torch, _hosts, _checkpoint,
             _checkpointIsFile, _requires,
         ];
         foreach (var option in options)
             command.Options.Add(option);
+        _preprocessing.AddTo(command);
     }
 
     /// <exception cref="CliException">The options do not go together.</exception>
@@ -167,7 +170,9 @@ internal sealed class ExecOptions
         var (rows, onnx, into) = (PathOf(parsed, _rows), PathOf(parsed, _onnx), parsed.GetValue(_into));
         var output = Object(
             ("files", rows ?? onnx), (onnx is null ? "dataset" : "model", into), ("mode", parsed.GetValue(_mode)),
-            ("features", Array(parsed.GetValue(_features)?.Split(',', StringSplitOptions.TrimEntries) ?? [])));
+            ("features", Array(parsed.GetValue(_features)?.Split(',', StringSplitOptions.TrimEntries) ?? [])),
+            ("classes", Array(parsed.GetValue(_classes)?.Split(',', StringSplitOptions.TrimEntries) ?? [])),
+            ("image", _preprocessing.Read(parsed)));
         return output is null || (into is not null && (rows is null) != (onnx is null)) ? output
             : throw Usage("Use --rows GLOB --into DATASET, or --onnx FILE --into MODEL.");
     }

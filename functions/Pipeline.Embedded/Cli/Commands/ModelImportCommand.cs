@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Embedded.Cli.Rendering;
@@ -29,19 +28,7 @@ internal sealed class ModelImportCommand : Verb
         HelpName = "NAMES",
     };
 
-    private readonly Option<int?> _resize = new("--resize")
-    {
-        Description = "Scale a photo's shorter side to this, and crop the centre [default: stretch it]",
-        HelpName = "PIXELS",
-    };
-
-    private readonly Option<string?> _mean = new("--mean")
-    {
-        Description = "What to subtract from each channel's values of 0 to 1: comma-separated numbers, or imagenet",
-        HelpName = "NUMBERS",
-    };
-
-    private readonly Option<string?> _std = new("--std") { Description = "What to divide them by, in the same way", HelpName = "NUMBERS" };
+    private readonly PreprocessingOptions _preprocessing = new();
 
     public ModelImportCommand()
         : base("import", "Import an ONNX file as a new version of a model")
@@ -50,9 +37,7 @@ internal sealed class ModelImportCommand : Verb
         Arguments.Add(_model);
         Options.Add(_features);
         Options.Add(_classes);
-        Options.Add(_resize);
-        Options.Add(_mean);
-        Options.Add(_std);
+        _preprocessing.AddTo(this);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
@@ -92,23 +77,6 @@ internal sealed class ModelImportCommand : Verb
         }
     }
 
-    // The app judges any text that is not a list of numbers.
-    private static JsonNode NumbersOrText(string text)
-    {
-        var numbers =
-            Array.ConvertAll(text.Split(','), part => double.TryParse(part, CultureInfo.InvariantCulture, out var n) ? n : double.NaN);
-        return Array.TrueForAll(numbers, double.IsFinite) ? new JsonArray([.. numbers.Select(n => (JsonNode)n)]) : JsonValue.Create(text);
-    }
-
-    private JsonObject ImageOptions(ParseResult parsed)
-    {
-        var image = new JsonObject();
-        if (parsed.GetValue(_resize) is { } resize) image["resize"] = resize;
-        if (parsed.GetValue(_mean) is { } mean) image["mean"] = NumbersOrText(mean);
-        if (parsed.GetValue(_std) is { } std) image["std"] = NumbersOrText(std);
-        return image;
-    }
-
     private async Task<ReadOnlyMemory<byte>> RequestAsync(byte[] onnx, ParseResult parsed)
     {
         using var request = new MemoryStream();
@@ -127,7 +95,7 @@ internal sealed class ModelImportCommand : Verb
                     json.WriteStringValue(name);
                 json.WriteEndArray();
             }
-            if (ImageOptions(parsed) is { Count: > 0 } image)
+            if (_preprocessing.Read(parsed) is { } image)
             {
                 json.WritePropertyName("image");
                 image.WriteTo(json);

@@ -12,7 +12,12 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class PredictCommand : Verb
 {
     private readonly Argument<string> _model = new("MODEL") { Description = "The model, or a version such as passengers/2" };
-    private readonly Argument<string> _file = new("FILE") { Description = "A table file, a folder or quoted glob of them, or a dataset" };
+    private readonly Argument<string> _file = new("FILE")
+    {
+        Description = "A table file or a photo, a folder or quoted glob of them, or a dataset",
+    };
+
+
     private readonly SpecOptions _score;
     private readonly ResultOutput _output = new();
     private readonly TableOptions _table = new();
@@ -51,7 +56,7 @@ internal sealed class PredictCommand : Verb
         var version = ModelText.InUse(model).Version;
         var document = JsonObject.Create(rows.Document)!;
         var score = _score.ApplyTo(new JsonObject { ["model"] = model.Name, ["version"] = version }, parsed);
-        var wouldPrintImages = target is { Format: OutputFormat.Table, File: null } && rows.LocalTables is [{ Local.Images.Count: > 0 }];
+        var wouldPrintImages = target is { Format: OutputFormat.Table, File: null } && rows.LocalTables is [{ Local.Photos: not null }];
         if (wouldPrintImages || score.ContainsKey("features"))
             score["dropInputs"] = true;
         document["score"] = score;

@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Uploads;
 using Pipeline.Sql;
+using Pipeline.Storage;
 using Pipeline.Training;
 
 namespace Pipeline.Embedded.Cli.Commands;
@@ -27,7 +28,7 @@ internal sealed class TrainCommand : Verb
     private readonly Option<string?> _loss = Text("--loss", "LOSS", "cross-entropy for classes; mse or huber for a regression");
     private readonly Option<string?> _model =
         Text("--model", "KIND", "trees, linear, mlp (a network), or best to try all three; for photos, resnet18 [default: mlp]");
-    private readonly Option<string?> _weights = Text("--weights", "FILE", "A safetensors file with pretrained weights to fine-tune");
+    private readonly Option<string?> _weights = Text("--weights", "FILE", "A .pth or .safetensors file with weights to fine-tune");
     private readonly Option<int?> _freeze = CommonArguments.Number("--freeze", "N", "Leading layers that keep those weights", 0, 200);
     private readonly ImageOptions _images = new();
     private readonly Option<string?> _text = Text("--text", "COLUMNS", "Columns of free text [default: detected, except for mlp]");
@@ -66,7 +67,7 @@ internal sealed class TrainCommand : Verb
         ("train passengers.csv --label survived", "train the model 'passengers'"),
         ("train passengers.csv --label survived --model best", "keep the best of a linear model, trees and a network"),
         ("train sales.csv --label units --exclude id --validation-time day", "validate on the latest rows"),
-        ("train photos/ --model resnet18 --weights resnet18.safetensors", "fine-tune on a folder of photos for each class"),
+        ("train photos/ --model resnet18 --weights resnet18.pth", "fine-tune on a folder of photos for each class"),
     ];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
@@ -79,15 +80,17 @@ internal sealed class TrainCommand : Verb
             throw new CliException(CliFault.Usage(fault));
         var weights = FindWeights(parsed, context);
         var document = _fields.ApplyTo(Spec(parsed, name, rows.Datasets()[0]), parsed);
-        _images.ApplyTo(document["data"]!.AsObject(), rows, parsed.GetValue(_model), parsed, context);
-        if (document["data"]!["label"] is null)
+        var data = document["data"]!.AsObject();
+        rows = _images.ApplyTo(data, rows, parsed.GetValue(_model), parsed, context);
+        if (data["label"] is null)
             throw new CliException(CliFault.Usage("Option '--label' is required.", "Name the column to predict."));
-        var json = Encoding.UTF8.GetBytes(document.ToJsonString());
-        var spec = rows with { Json = json, Document = SpecJson.Parse(json), IsQuery = false };
+        var spec = rows with { Document = SpecJson.Parse(Encoding.UTF8.GetBytes(document.ToJsonString())), IsQuery = false };
 
         await using var app = await context.ConnectAsync();
         await TorchDownload.EnsureAsync(context, app, spec);
-        await NearbyData.UploadMissingAsync(context, app.Client, spec);
+        await NearbyData.UploadDataAsync(context, app.Client, spec);
+        await _images.DetectAsync(data, parsed.GetValue(_model), parsed, app.Client, context);
+        var json = Encoding.UTF8.GetBytes(document.ToJsonString());
         if (weights is not null)
             await new DatasetUploader(app.Client).UploadFileAsync(weights, WeightsFolder(name), context);
         context.Interrupted.ThrowIfCancellationRequested();
@@ -153,12 +156,15 @@ internal sealed class TrainCommand : Verb
         var rounds = parsed.GetValue(_rounds);
         if (rounds is not null && model is not (Algorithms.Trees or Algorithms.Best))
             throw new CliException(CliFault.Usage("--rounds is for --model trees or best. A network has --epochs."));
-        var weights = parsed.GetValue(_weights) is { } file ? $"{WeightsFolder(name)}/{Path.GetFileName(file)}" : null;
+        var weights = parsed.GetValue(_weights) is { } file ? $"{WeightsFolder(name)}/{WeightsName(file)}" : null;
         var fields = Given(("preset", model), ("rounds", rounds), ("weights", weights), ("freeze", parsed.GetValue(_freeze)));
         return fields.Count > 1 ? fields : model;
     }
 
     private static string WeightsFolder(string model) => $"{model}-weights";
+
+    // The app stores files by the extensions that it knows, and Hugging Face calls a state_dict pytorch_model.bin.
+    private static string WeightsName(string file) => Path.GetFileName(file) + (DatasetFolders.IsFileByName(file) ? "" : ".pth");
 
     private LocalDataset? FindWeights(ParseResult parsed, CliContext context)
     {
@@ -166,10 +172,10 @@ internal sealed class TrainCommand : Verb
             return parsed.GetValue(_freeze) is null ? null : throw new CliException(CliFault.Usage("--freeze needs --weights."));
         if (parsed.GetValue(_model) is null)
             throw new CliException(CliFault.Usage($"--weights needs the network's --model: {string.Join(", ", VisionModels.Names)}."));
-        return file.EndsWith(".safetensors", StringComparison.OrdinalIgnoreCase)
-            ? LocalDataset.Read(file, context.Environment.WorkingFolder)
-            : throw new CliException(CliFault.InvalidInput($"{file} is not a .safetensors file.",
-                "Convert it in Python: safetensors.torch.save_file(torch.load(path), 'weights.safetensors')."));
+        var path = Path.GetFullPath(file, context.Environment.WorkingFolder);
+        return File.Exists(path)
+            ? new LocalDataset(file, [new LocalDataset.DataFile(path, WeightsName(file), new FileInfo(path).Length)])
+            : throw MissingFile.Of($"There is no file {file}.", path);
     }
 
     private double? Sample(ParseResult parsed)

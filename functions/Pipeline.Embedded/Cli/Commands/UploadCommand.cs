@@ -70,8 +70,7 @@ internal sealed class UploadCommand : Verb
             DatasetText.Answer(context, dataset);
             DatasetText.NoteUpload(context, dataset, replace);
         }
-        if (local.Others.Count > 0)
-            context.Note($"Skipped files without a {TableFile.Formats} extension: {LocalDataset.Named(local.Others)}.");
+        local.Account.Show(context, local.Source);
     }
 
     private static async Task SetPseudonymsAsync(PipelineClient client, string dataset, IReadOnlyList<string> columns, CancellationToken cancellationToken)

@@ -32,8 +32,6 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
     /// <param name="listed">The dataset; null if the app has none.</param>
     public async Task SyncCopyAsync(DatasetView? listed)
     {
-        if (local.IsGlob && local.Others.Count > 0)
-            context.Note($"Skipped files of {local.Source} that are not tables: {LocalDataset.Named(local.Others)}.");
         await HashAsync();
         if (listed is { Closed: true, Fault: null } && _receipts.Find(name, "") is { } receipt && receipt.Options == _options
             && IsIntact(receipt, await StoredAsync(), exactly: true))
@@ -63,6 +61,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
         var source = Path.GetFullPath(local.Source, context.Environment.WorkingFolder);
         if (listed is null || updates == DataUpdates.All)
         {
+            local.Account.Show(context, local.Source);
             await HashAsync();
             await UploadAllAsync(source, replace: listed is not null);
             return;
@@ -83,6 +82,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
                 throw new CliException(CliFault.InvalidInput(
                     $"The upload of dataset '{name}' from {local.Source} is incomplete.", $"Finish it: upload {local.Source} {name}"));
             }
+            local.Account.Show(context, local.Source);
             await HashAsync();
             await UploadAllAsync(source, replace: false);
         }
@@ -94,6 +94,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
 
     private async Task UpdateAsync(string source, UploadReceipt receipt, Dictionary<string, DatasetFileSource> stored, DataUpdates updates)
     {
+        local.Account.Show(context, local.Source);
         await HashAsync();
         // Options are needed once, for the upload.
         var changed = text != TextOptions.None && receipt.Options != _options ? [.. local.Files] : ChangedSince(receipt);

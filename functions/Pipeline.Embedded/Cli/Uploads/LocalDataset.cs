@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.IO.Enumeration;
 using System.Text.RegularExpressions;
 using Pipeline.Storage;
 using Pipeline.Storage.NetCdf;
@@ -11,17 +10,14 @@ namespace Pipeline.Embedded.Cli.Uploads;
 /// <param name="Files">The files, in the order of their paths.</param>
 internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDataset.DataFile> Files)
 {
-    /// <summary>Files of the folder that are no data, by their paths.</summary>
-    public IReadOnlyList<string> Others { get; init; } = [];
+    /// <summary>What became of each file at the source.</summary>
+    public FileAccount Account { get; init; } = FileAccount.Empty;
 
-    /// <summary>The images that its one file was packed from; empty if it is not an <see cref="ImageFolder"/>.</summary>
-    public IReadOnlyList<DataFile> Images { get; init; } = [];
+    /// <summary>The photos that its one file was packed from; null if it has none.</summary>
+    public PhotoTable? Photos { get; init; }
 
     /// <summary>Whether the files were selected by a glob.</summary>
     public bool IsGlob { get; init; }
-
-    // Nobody nests partitions deeper; it bounds what a folder that was named by mistake costs.
-    private const int MaxDepth = 16;
 
     private static readonly string[] s_zarrMarkers = ["zarr.json", ".zgroup", ".zarray"];
 
@@ -38,9 +34,11 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     internal sealed record DataFile(string FullPath, string Path, long Length)
     {
         /// <summary>A file by its path from a folder.</summary>
-        public static DataFile Of(string root, string full) =>
-            new(full, System.IO.Path.GetRelativePath(root, full).Replace(System.IO.Path.DirectorySeparatorChar, '/'),
-                new FileInfo(full).Length);
+        public static DataFile Of(string root, string full) => new(full, PathOf(root, full), new FileInfo(full).Length);
+
+        /// <summary>The path of a file or a folder from another folder, with <c>/</c> on every system.</summary>
+        public static string PathOf(string root, string full) =>
+            System.IO.Path.GetRelativePath(root, full).Replace(System.IO.Path.DirectorySeparatorChar, '/');
 
         /// <summary>Whether its name, or that of a folder, starts with '_' or '.'.</summary>
         public bool IsHidden => DatasetFolders.IsHiddenFile($"dataset/{Path}");
@@ -55,7 +53,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         public bool IsText => TxtFiles.Is(Path);
     }
 
-    /// <summary>Reads what is at a path: a table file, a folder tree of them, a glob, or a file that programs read by name.</summary>
+    /// <summary>Reads a table file, a photo, a folder tree or a glob of them, or a file that programs read by name.</summary>
     /// <param name="path">A path that the user gave.</param>
     /// <param name="workingFolder">Where it starts from.</param>
     /// <param name="lines">Whether all files but Parquet are read as lines of text, and not only logs.</param>
@@ -78,30 +76,31 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         var marker = s_zarrMarkers.FirstOrDefault(name => File.Exists(Path.Combine(full, name)));
         if (NetCdfFile.ConversionAdvice(marker ?? Path.GetFileName(full)) is { } advice)
             throw new CliException(CliFault.InvalidInput($"Cannot read {path}.", advice));
-        if (File.Exists(full))
-        {
-            var file = new DataFile(full, Path.GetFileName(full), new FileInfo(full).Length);
-            return (lines && !IsParquet(full)) || LogName().IsMatch(full) ? AsLines(path, [file], _ => true)
-                : IsData(full) || DatasetFolders.IsFileByName(full) ? new LocalDataset(path, [file])
-                : throw NoTable(path);
-        }
+        if (File.Exists(full)) return OpenFile(path, full, lines);
         var all = LocalGlob.Is(path, workingFolder) ? LocalGlob.Match(path, workingFolder)
-            : Directory.Exists(full) ? List(full, full)
+            : Directory.Exists(full) ? FolderListing.Of(full, full)
             : throw MissingFile.Of($"There is no file or folder {path}.", full);
         if (lines && AsLines(path, all, file => !IsParquet(file.FullPath)) is { Files.Count: > 0 } text) return text;
-        var dataset = Select(path, all);
-        if (dataset.Files.Count == 0 && dataset.Others.Where(DatasetFolders.IsFileByName).ToList() is { Count: > 0 } named)
-        {
-            return new LocalDataset(path, [.. all.IntersectBy(named, file => file.Path)]) { Others = [.. dataset.Others.Except(named)] };
-        }
-        if (dataset.Files.Count == 0 && AsLines(path, all, file => LogName().IsMatch(file.Path)) is { Files.Count: > 0 } logs) return logs;
-        return dataset.Files.Count > 0
-            ? dataset
-            : throw new CliException(CliFault.InvalidInput(
-                $"There is no table file ({TableFile.Formats}) in "
-                + $"{path}{(dataset.Others.Count > 0 ? $", only {Named(dataset.Others)}" : "")}.",
-                dataset.Others.Select(NetCdfFile.ConversionAdvice).Max()
-                ?? "Save the data in one of these formats, or read it as text with --lines. Folders named key=value become columns."));
+        if (Select(path, all) is { Files.Count: > 0 } dataset) return dataset;
+        var visible = all.Files.FindAll(file => !file.IsHidden);
+        if (visible.FindAll(file => DatasetFolders.IsFileByName(file.Path)) is { Count: > 0 } named)
+            return new LocalDataset(path, named) { Account = all.Account(named, WhyNoTable) };
+        if (AsLines(path, all, file => LogName().IsMatch(file.Path)) is { Files.Count: > 0 } logs) return logs;
+        var others = visible.ConvertAll(file => file.Path);
+        throw new CliException(CliFault.InvalidInput(
+            $"There is no table file ({TableFile.Formats}) in {path}{(others.Count > 0 ? $", only {Named(others)}" : "")}.",
+            others.Select(ConversionAdvice).Max()
+            ?? "Save the data in one of these formats, or read it as text with --lines. Folders named key=value become columns."));
+    }
+
+    private static LocalDataset OpenFile(string path, string full, bool lines)
+    {
+        var file = new DataFile(full, Path.GetFileName(full), new FileInfo(full).Length);
+        var listing = new FolderListing([file], []);
+        if ((lines && !IsParquet(full)) || LogName().IsMatch(full)) return AsLines(path, listing, _ => true);
+        if (IsData(full) || DatasetFolders.IsFileByName(full)) return new LocalDataset(path, [file]) { Account = new([file.Path], []) };
+        if (PhotoFiles.ConversionAdvice(full) is { } advice) throw new CliException(CliFault.InvalidInput($"Cannot read {path}.", advice));
+        return PhotoFolder.TryRead(path, listing, []) ?? throw NoTable(path);
     }
 
     /// <summary>Reads a path where only tables are meant: there, a <c>.txt</c> file is text with separators, as Excel saves it.</summary>
@@ -110,10 +109,12 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     {
         var local = Read(path, workingFolder, lines);
         if (!local.IsFileByName) return local;
-        var tables = local.Files.ToLookup(file => file.IsText || NetCdfFile.Is(file.Path));
+        // A README.txt beside NetCDF files is no table.
+        var hasNetCdf = local.Files.Any(file => NetCdfFile.Is(file.Path));
+        var tables = local.Files.ToLookup(file => hasNetCdf ? NetCdfFile.Is(file.Path) : file.IsText);
         var files = tables[true].Select(file => file with { Path = TableFile.AsTable(file.Path) }).ToList();
-        return files.Count > 0 ? local with { Files = files, Others = [.. local.Others, .. tables[false].Select(file => file.Path)] }
-            : throw NoTable(path);
+        var account = local.Account.With(tables[false].Select(file => FileAccount.Skip(file.Path, WhyNoTable(file))));
+        return files.Count > 0 ? local with { Files = files, Account = account } : throw NoTable(path);
     }
 
     /// <summary>Looks for a dataset in the <c>data</c> folder beside a spec, or in one of the folders above it.</summary>
@@ -145,10 +146,11 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         if (Nearby(path, ObjectName.CheckPath, folder).FirstOrDefault(Directory.Exists) is not { } full)
             return null;
         var inner = string.Concat(path.Split('/').Skip(1).Select(part => part + "/"));
-        var files = List(full, full).Where(file => !file.IsHidden).ToLookup(file => DatasetFolders.IsFileByName(file.Path));
-        return new LocalDataset(Shown(full, workingFolder), [.. files[true].Select(file => file with { Path = inner + file.Path })])
+        var all = FolderListing.Of(full, full);
+        var files = all.Files.FindAll(file => !file.IsHidden && DatasetFolders.IsFileByName(file.Path));
+        return new LocalDataset(Shown(full, workingFolder), files.ConvertAll(file => file with { Path = inner + file.Path }))
         {
-            Others = [.. files[false].Select(file => file.Path)],
+            Account = all.Account(files, _ => "To pass a file as it is, end its name in .dat."),
         };
     }
 
@@ -174,51 +176,37 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
 
     private static LocalDataset ReadFolder(string shown, string folder)
     {
-        var all = List(folder, folder);
+        var all = FolderListing.Of(folder, folder);
         return Select(shown, all) is { Files.Count: > 0 } tables ? tables
             : AsLines(shown, all, file => file.IsText || LogName().IsMatch(file.Path));
     }
 
     // The app recognizes a file of lines by its extension, which is added to the file's own.
-    private static LocalDataset AsLines(string shown, List<DataFile> all, Func<DataFile, bool> isText)
+    private static LocalDataset AsLines(string shown, FolderListing all, Func<DataFile, bool> isText)
     {
-        var visible = all.Where(file => all.Count == 1 || !file.IsHidden).ToLookup(isText);
-        var files = visible[true].Select(file => LineTable.Is(file.Path) ? file : file with { Path = file.Path + LineTable.Extension });
-        return new LocalDataset(shown, [.. files]) { Others = [.. visible[false].Select(file => file.Path)] };
+        var texts = all.Files.FindAll(file => (all.Files.Count == 1 || !file.IsHidden) && isText(file));
+        var files = texts.ConvertAll(file => LineTable.Is(file.Path) ? file : file with { Path = file.Path + LineTable.Extension });
+        return new LocalDataset(shown, files) { Account = all.Account(texts, _ => "The extension is not that of a text file or a log.") };
     }
 
-    /// <summary>The files in a folder and its subfolders, in the order of their paths from <paramref name="root"/>.</summary>
-    public static List<DataFile> List(string root, string folder)
+    private static LocalDataset Select(string shown, FolderListing all)
     {
-        var files = new FileSystemEnumerable<DataFile>(
-            folder,
-            (ref FileSystemEntry entry) => DataFile.Of(root, entry.ToFullPath()),
-            new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = MaxDepth, IgnoreInaccessible = false, AttributesToSkip = FileAttributes.Hidden | FileAttributes.System })
-        {
-            ShouldIncludePredicate = (ref FileSystemEntry entry) => !entry.IsDirectory,
-            // A link to a folder may lead out of the tree, or round in a circle.
-            ShouldRecursePredicate = (ref FileSystemEntry entry) => !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
-        };
-        return [.. files.OrderBy(f => f.Path, StringComparer.Ordinal)];
-    }
-
-    private static LocalDataset Select(string shown, List<DataFile> all)
-    {
-        var visible = all.Where(f => !f.IsHidden).ToLookup(
-            f => IsData(f.FullPath) || (f.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{f.Path}")));
-        if (!visible[true].Any() && ImageFolder.Among([.. visible[false]]) is { Count: > 0 } images)
-        {
-            return new LocalDataset(shown, [ImageFolder.Pack(images)])
-            {
-                Images = images,
-                Others = [.. visible[false].Except(images).Select(f => f.Path)],
-            };
-        }
+        var tables = all.Files.FindAll(file => !file.IsHidden
+            && (IsData(file.FullPath) || (file.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{file.Path}"))));
+        if (PhotoFolder.TryRead(shown, all, tables) is { } photos) return photos;
         // A Delta table comes with its log, which tells which files count.
-        return new LocalDataset(shown, [.. visible[true], .. visible[true].Any() || all.Exists(f => f.IsLog) ? all.Where(f => f.IsLog && !Path.GetFileName(f.Path).StartsWith('.')) : []])
-        {
-            Others = [.. visible[false].Select(f => f.Path)],
-        };
+        List<DataFile> files = [.. tables, .. all.Files.Where(file => file.IsLog && !Path.GetFileName(file.Path).StartsWith('.'))];
+        return new LocalDataset(shown, files) { Account = all.Account(files, WhyNoTable) };
+    }
+
+    private static string? ConversionAdvice(string path) => NetCdfFile.ConversionAdvice(path) ?? PhotoFiles.ConversionAdvice(path);
+
+    private static string WhyNoTable(DataFile file)
+    {
+        if (PhotoFiles.IsReadable(file.Path))
+            return "The folder has other data, and no column there names these photos. To read the photos alone, use a glob: '**/*.jpg'.";
+        if (NetCdfFile.Is(file.Path)) return "The folder has other tables. To read its NetCDF files, use a glob: '**/*.nc'.";
+        return ConversionAdvice(file.Path) ?? $"The extension is not that of a table ({TableFile.Formats}).";
     }
 
     /// <summary>Names a few files, and counts the rest.</summary>

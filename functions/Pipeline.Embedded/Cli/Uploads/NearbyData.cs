@@ -28,7 +28,12 @@ internal static class NearbyData
             return;
         var listed = (await client.ListDatasetsAsync(context.Interrupted)).ToDictionary(d => d.Name, StringComparer.Ordinal);
         foreach (var (name, local) in spec.LocalTables)
+        {
+            // The statements of a script may read one folder several times.
+            if (context.Copies.GetValueOrDefault(name)?.Account.Issues.SequenceEqual(local.Account.Issues) != true)
+                local.Account.Show(context, local.Source);
             context.Copies[name] = local;
+        }
         QueryCopies.Use(context, spec, listed.ContainsKey);
         // What is nowhere to be found, the app reports together with all else that is wrong with the spec.
         foreach (var name in wanted)
@@ -53,9 +58,7 @@ internal static class NearbyData
         {
             if (LocalDataset.FindFiles(path, spec.Folder, here) is not { } folder)
                 continue;
-            if (folder.Others.Count > 0)
-                context.Note(
-                    $"Skipped {LocalDataset.Named(folder.Others)} in {folder.Source}. To pass a file as it is, end its name in .dat.");
+            folder.Account.Show(context, folder.Source);
             if (folder.Files.Count > 0)
                 await UploadRawFilesAsync(context, client, folder, path.Split('/')[0], spec.Updates);
         }

@@ -16,7 +16,10 @@ public static partial class DatasetFolders
 
     // Files that applications and programs read by name.
     private static readonly string[] s_filesByName =
-        [".dat", ".fasta", ".fa", ".fna", ".faa", ".fastq", ".fq", ".mtx", ".nc", ".nc4", ".npy", ".safetensors", ".txt", ".wasm", ".wav"];
+    [
+        ".cdf", ".dat", ".fasta", ".fa", ".fna", ".faa", ".fastq", ".fq", ".mtx", ".nc", ".nc4", ".npy", ".pt", ".pth", ".safetensors",
+        ".txt", ".wasm", ".wav",
+    ];
 
     /// <summary>The name under which a file's data is kept: that of Parquet.</summary>
     /// <param name="path">The path or name under which it was uploaded, which may be that of a text file or have no extension.</param>
