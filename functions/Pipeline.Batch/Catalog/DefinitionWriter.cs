@@ -8,15 +8,16 @@ internal static class DefinitionWriter
 {
     private static readonly string[] s_described = ["column_name", "column_type", "null", "key", "default", "extra"];
 
-    /// <summary>The query for DESCRIBE of a table with rules, which DuckDB does not see; null for any other SQL.</summary>
+    /// <summary>The query for DESCRIBE of a table with rules or units, which DuckDB does not see; null for any other SQL.</summary>
     public static async Task<string?> DescribeAsync(LoweredQuery query, DatasetCatalog datasets, CancellationToken ct)
     {
         if (!query.Spec.Query.Contains("DESC", StringComparison.OrdinalIgnoreCase)) return null;
         var tokens = new SqlTokens(query.Spec.Query);
         if (!tokens.Accept("DESCRIBE") && !tokens.Accept("DESC")) return null;
         tokens.Accept("TABLE");
-        var name = tokens.AtName ? tokens.Name("a table") : "";
+        var name = tokens.AtName || tokens.Peek().StartsWith('\'') ? tokens.Name("a table") : "";
         var table = query.Tables.FirstOrDefault(open => NameScope.Same(open.Schema.Name, name));
+        if (tokens.AtEnd && table?.Dataset.NetCdf is { } files) return NetCdfLowering.Describe(files.Collection);
         if (tokens.AtEnd && table?.View?.Stream is { } part)
             return $"DESCRIBE {SqlText.EmptySelect(part.Columns)}";
         if (!tokens.AtEnd || table is not { IsPast: false, Dataset.Version: not null }) return null;

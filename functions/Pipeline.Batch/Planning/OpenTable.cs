@@ -30,6 +30,9 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     /// <summary>For a plain view, its definition. It has no columns or files of its own.</summary>
     public ViewDefinition? View { get; private init; }
 
+    // Set for NetCDF files that have no rows until a query names its variables.
+    private UnalignedFilesException? Unaligned { get; init; }
+
     /// <summary>Opens a dataset or a plain view.</summary>
     /// <inheritdoc cref="DatasetCatalog.FindAsync(DatasetVersion, CancellationToken)" path="/exception"/>
     public static async Task<OpenTable> OpenAsync(DatasetCatalog datasets, DatasetVersion dataset, string name, CancellationToken ct)
@@ -45,7 +48,15 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
         {
             return OfView(datasets, dataset.Name, name, e.View, hiddenFrom);
         }
+        catch (UnalignedFilesException e)
+        {
+            return new OpenTable(datasets, e.Dataset.WithoutRows(), name) { HiddenFrom = hiddenFrom, Unaligned = e };
+        }
     }
+
+    /// <summary>The table with other cells of its NetCDF files. Under another name, it is a variant.</summary>
+    public OpenTable With(DatasetSnapshot cells, string newName) =>
+        new(datasets, cells, newName) { HiddenFrom = HiddenFrom, VariantOf = newName == name ? VariantOf : VariantOf ?? name };
 
     /// <summary>A plain view as a table.</summary>
     public static OpenTable OfView(DatasetCatalog datasets, string dataset, string name, ViewDefinition view, string? hiddenFrom = null) =>
@@ -80,6 +91,7 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     /// so that a large table costs no more than what is read of it.</summary>
     public async Task<IReadOnlyList<BatchFile>> PruneAsync(TableRead read, CancellationToken cancellationToken)
     {
+        if (Unaligned is not null) throw new SpecException("/query", Unaligned);
         // A plan in several tasks is made first, and then one in a single task, where that is faster.
         var key = (read.Filter?.Partitions, read.Filter?.Statistics, read.MaxRows, read.MaxRowGroups);
         if (!_selected.TryGetValue(key, out var files)) _selected[key] = files = await Selector.SelectAsync(read, cancellationToken);

@@ -18,6 +18,9 @@ public sealed record BatchSpec(
     BatchOutputSpec? Output,
     BatchOptions Options)
 {
+    // A query names a file by its path.
+    private const int MaxTableNameLength = 4_096;
+
     internal static class Fields
     {
         public static readonly SpecTable Table = JobSpec.Fields("batch", "A batch job: one SQL query over datasets, split into tasks.");
@@ -97,9 +100,12 @@ public sealed record BatchSpec(
         var valid = new List<KeyValuePair<string, DatasetVersion>>();
         foreach (var table in tables)
         {
-            var named = table.Key.Length is >= 1 and <= 100 && !table.Key.Any(char.IsControl);
+            var named = table.Key.Length is >= 1 and <= MaxTableNameLength && !table.Key.Any(char.IsControl);
             if (!named)
-                faults.Add(new SpecFault(TablePointer(table.Key), "A table name must have 1 to 100 characters and no control characters."));
+            {
+                faults.Add(new SpecFault(
+                    TablePointer(table.Key), $"A table name must have 1 to {MaxTableNameLength:N0} characters and no control characters."));
+            }
             if ((ConnectedName.Is(table.Value.Name) || CheckDataset(table.Value.Name, TablePointer(table.Key), faults)) && named)
                 valid.Add(table);
         }

@@ -136,8 +136,9 @@ internal sealed class QueryLowering(
             var (inlined, views) = await PlainViews.InlineAsync(query with { Spec = spec with { Query = sql } }, ct);
             open = [.. inlined.Tables];
             sql = await IdentityLowering.InlineAsync(inlined, views, datasets.Access, ct);
+            sql = await NetCdfLowering.ResolveAsync(sql, open, ct);
             (sql, var variants) = await TableVariants.ResolveAsync(sql, ct);
-            foreach (var variant in variants) open.Add(await OpenAsync(variant, inlined.Tables, ct));
+            foreach (var variant in variants) open.Add(await OpenAsync(variant, open, ct));
         }
         catch (SqlException e) when (spec.Parameters.Count > 0)
         {

@@ -87,7 +87,9 @@ internal static class QueryFile
             if (ConnectedName.Is(table) && !Path.Exists(path)) return table;
             if ((table.AsSpan().IndexOfAny('/', '\\', '.') >= 0 && Path.Exists(path)) || IsGlob(table))
             {
-                files.Add((NameFor(lines ? path + LineTable.Extension : path), LocalDataset.ReadTable(table, folder, lines)));
+                var local = LocalDataset.ReadTable(table, folder, lines);
+                var prefix = NetCdfSync.AreNetCdf(local) ? NetCdfCopy.Prefix : "";
+                files.Add((prefix + NameFor(lines ? path + LineTable.Extension : path), local));
                 return files[^1].Dataset;
             }
 

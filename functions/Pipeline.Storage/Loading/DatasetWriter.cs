@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Pipeline.Storage.NetCdf;
+using Pipeline.NetCdf;
 
 namespace Pipeline.Storage;
 

@@ -35,7 +35,9 @@ internal static class TiffImage
                 throw new InvalidDataException("is a TIFF of signed, floating-point or 32-bit numbers. Scale them to 8 or 16 bits.");
             var turn = Number(tiff, TiffTag.ORIENTATION);
             orientation = turn is >= 1 and <= 8 ? (SKEncodedOrigin)turn : SKEncodedOrigin.TopLeft;
-            var raster = bits == 16 ? Read16(tiff, width, height, maxValue) : Read8(tiff, width, height);
+            if (bits == 16 && !IsPlain(tiff))
+                throw new InvalidDataException("is a 16-bit TIFF that is neither grey nor interleaved RGB. Save it as PNG.");
+            var raster = bits is 8 or 16 && IsPlain(tiff) ? ReadSamples(tiff, width, height, bits / 8, maxValue) : Render(tiff, width, height);
             return new RgbaImage(MemoryMarshal.AsBytes(raster.AsSpan()), width, height);
         }
         // The library meets some corrupt files with exceptions of any type.
@@ -45,7 +47,11 @@ internal static class TiffImage
         }
     }
 
-    private static int[] Read8(Tiff tiff, int width, int height)
+    // The library's renderer narrows 16 bits by itself, and misreads grey with alpha.
+    private static bool IsPlain(Tiff tiff) => (Photometric)Number(tiff, TiffTag.PHOTOMETRIC, 1) is Photometric.MINISBLACK or Photometric.RGB
+        && (Number(tiff, TiffTag.SAMPLESPERPIXEL, 1) == 1 || Number(tiff, TiffTag.PLANARCONFIG) != (int)PlanarConfig.SEPARATE);
+
+    private static int[] Render(Tiff tiff, int width, int height)
     {
         // Otherwise the library would flip the rows, and multiply the colours by their alpha.
         tiff.SetField(TiffTag.ORIENTATION, Orientation.TOPLEFT);
@@ -55,12 +61,9 @@ internal static class TiffImage
         return tiff.ReadRGBAImageOriented(width, height, raster, Orientation.TOPLEFT, stopOnError: true) ? raster : throw Corrupt();
     }
 
-    private static int[] Read16(Tiff tiff, int width, int height, int? maxValue)
+    private static int[] ReadSamples(Tiff tiff, int width, int height, int sampleBytes, int? maxValue)
     {
         var (samples, photometric) = (Number(tiff, TiffTag.SAMPLESPERPIXEL, 1), (Photometric)Number(tiff, TiffTag.PHOTOMETRIC, 1));
-        var isPlanar = samples > 1 && Number(tiff, TiffTag.PLANARCONFIG) == (int)PlanarConfig.SEPARATE;
-        if (isPlanar || photometric is not (Photometric.MINISBLACK or Photometric.RGB))
-            throw new InvalidDataException("is a 16-bit TIFF that is neither grey nor interleaved RGB. Save it as PNG.");
         var (colours, isTiled) = (photometric == Photometric.RGB ? 3 : 1, tiff.IsTiled());
         var blockWidth = isTiled ? Number(tiff, TiffTag.TILEWIDTH) : width;
         var blockHeight = isTiled ? Number(tiff, TiffTag.TILELENGTH) : Number(tiff, TiffTag.ROWSPERSTRIP, height);
@@ -74,11 +77,11 @@ internal static class TiffImage
                 if (read < 0) throw Corrupt();
                 var columns = Math.Min(blockWidth, width - left);
                 for (var y = top; y < Math.Min(height, top + blockHeight); y++)
-                    CopyRow(block.AsSpan(2 * samples * blockWidth * (y - top)), raster.AsSpan((y * width) + left, columns));
+                    CopyRow(block.AsSpan(sampleBytes * samples * blockWidth * (y - top)), raster.AsSpan((y * width) + left, columns));
             }
         }
 
-        Png16.CheckBrightness("TIFF", largest, maxValue);
+        if (sampleBytes == 2) Png16.CheckBrightness("TIFF", largest, maxValue);
         return raster;
 
         void CopyRow(ReadOnlySpan<byte> stored, Span<int> pixels)
@@ -88,9 +91,10 @@ internal static class TiffImage
             {
                 for (var channel = 0; channel < 3; channel++)
                 {
-                    int value = BinaryPrimitives.ReadUInt16LittleEndian(stored[(2 * ((x * samples) + (channel % colours)))..]);
+                    var sample = stored[(sampleBytes * ((x * samples) + (channel % colours)))..];
+                    int value = sampleBytes == 2 ? BinaryPrimitives.ReadUInt16LittleEndian(sample) : sample[0];
                     largest = Math.Max(largest, value);
-                    rgba[(4 * x) + channel] = Png16.Narrow(value, maxValue ?? ushort.MaxValue);
+                    rgba[(4 * x) + channel] = Png16.Narrow(value, sampleBytes == 2 ? maxValue ?? ushort.MaxValue : byte.MaxValue);
                 }
             }
         }

@@ -1,12 +1,12 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Pipeline.NetCdf;
 using Pipeline.Simulation;
 using Pipeline.Simulation.Imaging;
 using Pipeline.Simulation.Output;
 using Pipeline.Simulation.Programs;
 using Pipeline.Simulation.Running;
 using Pipeline.Storage;
-using Pipeline.Storage.NetCdf;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Simulation;

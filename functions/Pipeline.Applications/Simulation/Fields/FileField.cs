@@ -1,5 +1,5 @@
+using Pipeline.NetCdf;
 using Pipeline.Storage;
-using Pipeline.Storage.NetCdf;
 
 namespace Pipeline.Simulation.Programs;
 
@@ -38,7 +38,7 @@ internal static class FileField
         {
             using var content = open();
             if (NpyReader.TryRead(content) is { } array) return read(array);
-            using var file = NetCdfFile.TryOpen(content)
+            using var file = NetCdfFile.TryOpen(content, error => error is Storage.StorageException)
                 ?? throw new FormatException("The file is neither NetCDF nor .npy. Save it with xarray's to_netcdf or with numpy.save.");
             return read(NetCdfField.Select(file, selection));
         }

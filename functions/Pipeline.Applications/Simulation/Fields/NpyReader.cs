@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using Pipeline.Storage.NetCdf;
+using Pipeline.NetCdf;
 
 namespace Pipeline.Simulation.Programs;
 

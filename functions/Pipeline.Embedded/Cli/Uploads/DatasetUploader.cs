@@ -33,6 +33,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     /// <exception cref="CliException">A file is too large, cannot be read, or was refused.</exception>
     public Task<DatasetView> UploadAsync(LocalDataset local, string dataset, CliContext context, bool replace = false)
     {
+        NetCdfSync.EnsureStackable(local, text ?? TextOptions.None);
         var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace) { Appends = Appends };
         if (local.Files.Any(file => file.IsLog))
         {

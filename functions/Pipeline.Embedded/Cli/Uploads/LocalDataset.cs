@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Pipeline.NetCdf;
 using Pipeline.Storage;
-using Pipeline.Storage.NetCdf;
 
 namespace Pipeline.Embedded.Cli.Uploads;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Pipeline.Embedded.Hosting;
+using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cli.Uploads;
 
@@ -71,8 +72,7 @@ internal static class QueryCopies
             {
                 mark.Refresh();
                 if (!mark.Exists || context.Time.GetUtcNow() - mark.LastWriteTimeUtc < Retention) continue;
-                if ((await client.ListDatasetsAsync(context.Interrupted)).Any(dataset => dataset.Name == mark.Name))
-                    await client.DeleteDatasetAsync(mark.Name, null, context.Interrupted);
+                await DeleteAsync(client, mark.Name, context.Interrupted);
                 new UploadReceipts(context).Delete(mark.Name, "");
                 PortableFile.Delete(mark.FullName);
             }
@@ -85,6 +85,20 @@ internal static class QueryCopies
             {
                 context.Note($"Cannot delete the unused copy '{mark.Name}': {e.Message}");
             }
+        }
+    }
+
+    // The list of datasets lacks a copy of raw files.
+    private static async Task DeleteAsync(PipelineClient client, string copy, CancellationToken ct)
+    {
+        try
+        {
+            if (copy.StartsWith(NetCdfCopy.Prefix, StringComparison.Ordinal) || (await client.ListDatasetsAsync(ct)).Any(one => one.Name == copy))
+                await client.DeleteDatasetAsync(copy, null, ct);
+        }
+        catch (CliException e) when (e.Fault.Status == 404)
+        {
+            // Somebody has deleted it.
         }
     }
 

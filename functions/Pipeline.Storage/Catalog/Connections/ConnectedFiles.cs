@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Pipeline.Storage.NetCdf;
+using Pipeline.NetCdf;
 
 namespace Pipeline.Storage;
 
@@ -73,6 +73,8 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, FileForma
     public async Task<DatasetSnapshot> DescribeAsync(
         DatasetCatalog catalog, string name, TextOptions? options, LoadTarget? target, CancellationToken ct)
     {
+        if (Format == FileFormat.NetCdf && target is not null)
+            return await NetCdfFiles.DescribeEachAsync(catalog.Store, name, Files, options ?? TextOptions.None, ct);
         if (Format == FileFormat.NetCdf)
             return await NetCdfFiles.DescribeAsync(catalog.Store, name, Files, options ?? TextOptions.None, ct);
         if (Format != FileFormat.Parquet)

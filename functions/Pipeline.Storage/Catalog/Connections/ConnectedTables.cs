@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Pipeline.Storage.NetCdf;
+using Pipeline.NetCdf;
 
 namespace Pipeline.Storage;
 

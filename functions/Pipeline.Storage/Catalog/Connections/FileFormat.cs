@@ -1,4 +1,4 @@
-using Pipeline.Storage.NetCdf;
+using Pipeline.NetCdf;
 
 namespace Pipeline.Storage;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Pipeline.NetCdf;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -41,6 +42,10 @@ internal sealed record RowFileVersion(
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Variable { get; init; }
+
+    /// <summary>The cells of NetCDF files that are read; null for those of this file's <see cref="Variable"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CellLayout? Cells { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Aliases { get; init; }

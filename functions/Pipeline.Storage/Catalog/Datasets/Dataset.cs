@@ -35,6 +35,9 @@ public sealed record DatasetSnapshot(
     /// <summary>The columns that compactions sort it by.</summary>
     internal IReadOnlyList<string> ClusterColumns { get; init; } = [];
 
+    /// <summary>The NetCDF files of which it is one table; null for other formats.</summary>
+    internal NetCdfDataset? NetCdf { get; init; }
+
     /// <summary>Some files without a log, whose footers are known.</summary>
     internal static DatasetSnapshot OfFiles(string name, IReadOnlyList<DatasetFile> files, IReadOnlyList<string> partitionColumns) => new(
         name, null, DatasetSchema.Join(name, files, partitionColumns), partitionColumns,

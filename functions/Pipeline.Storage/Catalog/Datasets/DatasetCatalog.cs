@@ -151,7 +151,8 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         }
 
         var others = new List<string>();
-        var found = await TryFindAsync(relation, others, ct) ?? throw await NotFoundAsync(relation, others, ct);
+        var found = await TryFindAsync(relation, others, ct) ?? await NetCdfCopy.FindAsync(store, name, ct)
+            ?? throw await NotFoundAsync(relation, others, ct);
         await Access.EnsureVersionAsync(found, null, ct);
         return found;
     }

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Pipeline.Storage.NetCdf;
+using Pipeline.NetCdf;
 
 namespace Pipeline.Storage;
 

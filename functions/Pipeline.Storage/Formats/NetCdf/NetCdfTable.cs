@@ -1,150 +1,125 @@
 using Parquet;
+using Parquet.Schema;
+using Pipeline.NetCdf;
 
-namespace Pipeline.Storage.NetCdf;
+namespace Pipeline.Storage;
 
-/// <summary>
-/// A NetCDF file as a table, with a row for each cell of one variable. The columns are that variable's dimensions, and all variables that
-/// have no other dimension. It is read in slabs, which are its row groups.
-/// </summary>
-internal sealed class NetCdfTable : IDisposable
+/// <summary>Shows the cells of NetCDF files as Parquet. Their slabs are its row groups.</summary>
+internal static class NetCdfTable
 {
-    private const long SlabCells = 1 << 19;
-    private const long MaxSlabCells = 1 << 22;
-    private const double MaxCells = 1e11;
-
-    private readonly NetCdfFile _file;
-    private readonly NetCdfVariable _main;
-    private readonly List<NetCdfColumn> _columns;
-    private readonly List<Slab> _slabs;
-
-    /// <param name="content">The file, which must be seekable.</param>
-    /// <param name="variable">The variable whose cells are the rows; null for the largest.</param>
-    /// <param name="report">Takes what is left out or changed.</param>
-    /// <exception cref="FormatException">It is corrupt, or has no such variable.</exception>
-    public NetCdfTable(Stream content, string? variable, ReadReport report)
+    /// <summary>Opens a file, which takes over the stream.</summary>
+    /// <exception cref="FormatException">It is corrupt, or no NetCDF file.</exception>
+    public static NetCdfFile Open(Stream content)
     {
-        _file = NetCdfFile.TryOpen(content) ?? throw new FormatException("It is not a NetCDF file. Save it with xarray's to_netcdf.");
-        _main = ChooseVariable(variable);
-        if (_main.Cells > MaxCells) throw new FormatException($"'{_main.Name}' has more than {MaxCells:N0} cells. Split the file.");
-        _columns = ChooseColumns(report);
-        _slabs = [.. CutSlabs()];
-        var others = _file.DataVariables().Where(other => !Fits(other)).Select(other => other.Name).ToList();
-        if (variable is null && others.Count > 0)
-            report.Add($"Left out {ReadReport.Names(others)}, with other dimensions. To read one, use --variable {others[0]}");
-        if (_file.Groups.Count > 0) report.Add($"Left out the groups {ReadReport.Names(_file.Groups)}. Save each as a file of its own.");
+        try
+        {
+            var file = NetCdfFile.TryOpen(content, error => error is StorageException)
+                ?? throw new FormatException("It is not a NetCDF file. Save it with xarray's to_netcdf.");
+            file.Owned = content;
+            return file;
+        }
+        catch
+        {
+            content.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>The cells of one file's largest variable, or of the one that is named.</summary>
+    /// <exception cref="FormatException">The file is corrupt, or has no such variable.</exception>
+    public static (CellSelection Cells, CellLayout Layout) SelectAll(FileLocation file, string? variable, Func<FileLocation, NetCdfFile> open)
+    {
+        using var opened = open(file);
+        var collection = new NetCdfCollection([new FileHeader(file, opened)], variable, open);
+        var cells = collection.Select(CellRequest.All);
+        var warnings = DescribeOmissions(collection, collection.LeftOut, other => $"To read one, use --variable {other}");
+        return (cells, new CellLayout(cells.Dimensions, cells.Columns, cells.Tiles, [.. warnings, .. cells.Warnings]));
+    }
+
+    /// <summary>Warnings of the variables that a table lacks.</summary>
+    /// <param name="collection">The files.</param>
+    /// <param name="leftOut">The variables that could be read.</param>
+    /// <param name="advise">Says how to read one of those.</param>
+    public static IEnumerable<string> DescribeOmissions(NetCdfCollection collection, IReadOnlyList<string> leftOut, Func<string, string> advise)
+    {
+        if (collection.Files.SelectMany(file => file.Unsupported).Distinct().ToList() is { Count: > 0 } unsupported)
+            yield return $"Left out {NetCdfException.Quote(unsupported)}, whose type is not supported.";
+        if (leftOut.Count > 0) yield return $"Left out {NetCdfException.Quote(leftOut)}, with other dimensions or in groups. {advise(leftOut[0])}";
     }
 
     /// <summary>Converts a whole local file.</summary>
     public static async Task<string> ConvertAsync(string file, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
-        await using var content = PortableFile.OpenRead(file);
-        using var table = new NetCdfTable(content, context.Options.Variable, context.Report);
+        var (_, layout) = SelectAll(new FileLocation(file, "", 0, Path.GetFileName(file)), context.Options.Variable, OpenLocal);
+        foreach (var warning in layout.Warnings) context.Report.Add(warning);
         var target = folder.File("table.parquet");
-        await table.WriteAsync(target, _ => true, Enumerable.Range(0, table._slabs.Count), ct);
+        await WriteAsync(layout, layout.CutSlabs(), OpenLocal, target, ct);
         return target;
     }
 
-    /// <summary>Its columns and slabs. The bounds of their coordinates let a query skip slabs.</summary>
-    public ParquetFooter Describe()
+    /// <summary>Opens a file of this machine.</summary>
+    /// <inheritdoc cref="Open" path="/exception"/>
+    public static NetCdfFile OpenLocal(FileLocation file) => Open(PortableFile.OpenRead(file.Path));
+
+    /// <summary>The columns and slabs of a layout.</summary>
+    /// <param name="layout">The layout.</param>
+    /// <param name="cells">Gives the bounds of coordinates, by which a query skips slabs; null leaves them unknown.</param>
+    public static ParquetFooter Describe(CellLayout layout, CellSelection? cells)
     {
         var groups = new List<ParquetRowGroup>();
-        var known = new Dictionary<(int Axis, long Start), ChunkStatistics>();
-        foreach (var slab in _slabs)
+        foreach (var (tile, slab) in layout.CutSlabs())
         {
-            var chunks = _columns.Select((_, i) => new ParquetChunk(slab.Cells * sizeof(float), [], StatisticsOf(slab, i)));
+            var chunks = layout.Columns.Select(column => new ParquetChunk(slab.Cells * sizeof(float), [],
+                cells?.BoundsOf(column, tile, slab) is var (min, max) ? new ChunkStatistics(min, max, 0) : ChunkStatistics.Unknown));
             groups.Add(new ParquetRowGroup(groups is [.., var last] ? last.FirstRow + last.Rows : 0, slab.Cells, [.. chunks]));
         }
 
-        return new ParquetFooter(_columns.ConvertAll(column => column.Schema), (long)_main.Cells, groups, 0);
-
-        ChunkStatistics StatisticsOf(Slab slab, int column)
-        {
-            if (column >= slab.Ranges.Count) return ChunkStatistics.Unknown;
-            var key = (column, slab.Ranges[column].Start);
-            return known.TryGetValue(key, out var found) ? found : known[key] = _columns[column].StatisticsOf(slab.Ranges[column]);
-        }
+        var columns = layout.Columns.Select(column => new DatasetColumn(column.Name, column.Kind.ToSql(), Nullable: true));
+        return new ParquetFooter([.. columns], groups.Sum(group => group.Rows), groups, 0);
     }
 
-    /// <summary>Writes some slabs of some columns as Parquet. A file needs at least one column.</summary>
-    public async Task WriteAsync(string target, Predicate<string> isWanted, IEnumerable<int> slabs, CancellationToken ct)
+    /// <summary>Writes some slabs of a layout's columns.</summary>
+    /// <exception cref="NetCdfException">A file is corrupt.</exception>
+    public static async Task WriteAsync(
+        CellLayout layout, IEnumerable<(Tile Tile, Slab Slab)> slabs, Func<FileLocation, NetCdfFile> open, string target, CancellationToken ct)
     {
-        var columns = _columns.Where(column => isWanted(column.Field.Name)).DefaultIfEmpty(_columns[0]).ToList();
-        await WriteSlabsAsync(target, columns, slabs, ct);
+        var fields = layout.Columns.Select(FieldOf).ToList();
+        using (var reader = new CellReader(layout.Dimensions, open))
+        {
+            await using var content = File.Create(target);
+            await using var writer = await ParquetWriter.CreateAsync(
+                new global::Parquet.Schema.ParquetSchema(fields), content,
+                new ParquetOptions { CompressionMethod = CompressionMethod.Snappy }, cancellationToken: ct);
+            foreach (var (tile, slab) in slabs)
+            {
+                ct.ThrowIfCancellationRequested();
+                using var group = writer.CreateRowGroup();
+                foreach (var (column, field) in layout.Columns.Zip(fields)) await WriteAsync(group, field, reader.Read(column, tile, slab), ct);
+                group.CompleteValidate();
+            }
+        }
+
         await ParquetNetStatistics.HideAsync(target, ct);
     }
 
-    public void Dispose() => _file.Dispose();
-
-    private async Task WriteSlabsAsync(string target, List<NetCdfColumn> columns, IEnumerable<int> slabs, CancellationToken ct)
+    private static DataField FieldOf(LayoutColumn column) => column.Kind switch
     {
-        await using var content = File.Create(target);
-        await using var writer = await ParquetWriter.CreateAsync(
-            new global::Parquet.Schema.ParquetSchema(columns.Select(column => column.Field)), content,
-            new ParquetOptions { CompressionMethod = CompressionMethod.Snappy }, cancellationToken: ct);
-        foreach (var slab in slabs)
-        {
-            ct.ThrowIfCancellationRequested();
-            using var group = writer.CreateRowGroup();
-            foreach (var column in columns) await column.WriteAsync(group, _slabs[slab], ct);
-            group.CompleteValidate();
-        }
-    }
+        ValueKind.Integer => new DataField<long?>(column.Name),
+        ValueKind.Unsigned => new DataField<ulong?>(column.Name),
+        ValueKind.Single => new DataField<float?>(column.Name),
+        ValueKind.Double => new DataField<double?>(column.Name),
+        ValueKind.Timestamp =>
+            new DateTimeDataField(column.Name, DateTimeFormat.Timestamp, isAdjustedToUTC: false, DateTimeTimeUnit.Micros, isNullable: true),
+        _ => new DataField<string>(column.Name),
+    };
 
-    private NetCdfVariable ChooseVariable(string? name)
+    private static Task WriteAsync(ParquetRowGroupWriter group, DataField field, Array values, CancellationToken ct) => values switch
     {
-        var readable = _file.Variables.Where(variable => variable is NumericVariable or TextVariable).ToList();
-        if (name is not null)
-        {
-            return readable.Find(variable => variable.Name == name) ?? throw new FormatException(
-                $"It has no variable '{name}', but {ReadReport.Names(readable.ConvertAll(variable => variable.Name))}.");
-        }
-
-        // The length of time differs between the files of a series, so the number of dimensions decides first.
-        return _file.DataVariables().MaxBy(variable => (variable.Dimensions.Count, variable.Cells))
-            ?? readable.MaxBy(variable => variable.Cells)
-            ?? throw new FormatException("Its root group has no variable of numbers or strings. Save each group as a file of its own.");
-    }
-
-    private bool Fits(NetCdfVariable variable) => variable.Dimensions.Intersect(_main.Dimensions).Count() == variable.Dimensions.Count;
-
-    private List<NetCdfColumn> ChooseColumns(ReadReport report)
-    {
-        var dimensions = _main.Dimensions.ToList();
-        var readable = _file.Variables.Where(variable => variable is NumericVariable or TextVariable).ToList();
-        if (_file.Variables.Except(readable).Select(variable => variable.Name).ToList() is { Count: > 0 } unreadable)
-            report.Add($"Left out {ReadReport.Names(unreadable)}, whose type is not supported.");
-        var fitting = readable.FindAll(Fits);
-        var coordinates =
-            dimensions.Select((dimension, axis) => fitting.Find(one => one.IsCoordinate && one.Name == dimension.Name) is { } own
-            ? ColumnOf(own) : NetCdfColumn.OfIndices(dimension.Name, axis));
-        List<NetCdfColumn> columns = [.. coordinates, .. fitting.Where(variable => !variable.IsCoordinate).Select(ColumnOf)];
-        var repeated =
-            columns.CountBy(column => column.Field.Name, StringComparer.OrdinalIgnoreCase).FirstOrDefault(name => name.Value > 1);
-        return repeated.Key is null ? columns
-            : throw new FormatException($"Two of its variables or dimensions are named '{repeated.Key}' (ignoring case). Rename one.");
-
-        NetCdfColumn ColumnOf(NetCdfVariable variable) =>
-            NetCdfColumn.Of(variable, [.. variable.Dimensions.Select(dimension => dimensions.IndexOf(dimension))], report);
-    }
-
-    // A slab consists of whole chunks where it can, so that none is decompressed twice.
-    private IEnumerable<Slab> CutSlabs()
-    {
-        var lengths = _main.Dimensions.Select(dimension => dimension.Length).ToArray();
-        if (_main.Cells == 0) return [new Slab(Array.ConvertAll(lengths, _ => (0L, 0)))];
-        var shape = lengths.Select((length, axis) => Math.Clamp(_main.Chunk.ElementAtOrDefault(axis), 1, length)).ToArray();
-        for (var axis = 0; Cells() > MaxSlabCells; axis++) shape[axis] = Math.Max(1, shape[axis] * MaxSlabCells / Cells());
-        for (var axis = shape.Length - 1; axis >= 0; axis--)
-            shape[axis] = Math.Min(lengths[axis], shape[axis] * Math.Max(1, SlabCells / Cells()));
-        IEnumerable<Slab> slabs = [new Slab([])];
-        foreach (var (length, step) in lengths.Zip(shape))
-        {
-            var ranges = Enumerable.Sequence(0, length - 1, step).Select(start => (start, (int)Math.Min(step, length - start)));
-            slabs = slabs.SelectMany(_ => ranges, (slab, range) => new Slab([.. slab.Ranges, range]));
-        }
-
-        return slabs;
-
-        long Cells() => shape.Aggregate(1L, (cells, length) => cells * length);
-    }
+        long?[] integers => group.WriteAsync<long>(field, integers.AsMemory(), cancellationToken: ct),
+        ulong?[] unsigned => group.WriteAsync<ulong>(field, unsigned.AsMemory(), cancellationToken: ct),
+        float?[] singles => group.WriteAsync<float>(field, singles.AsMemory(), cancellationToken: ct),
+        double?[] doubles => group.WriteAsync<double>(field, doubles.AsMemory(), cancellationToken: ct),
+        DateTime?[] times => group.WriteAsync<DateTime>(field, times.AsMemory(), cancellationToken: ct),
+        _ => group.WriteAsync(field, (string[])values),
+    };
 }

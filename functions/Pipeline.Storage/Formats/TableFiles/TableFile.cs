@@ -1,6 +1,6 @@
 using System.Text;
+using Pipeline.NetCdf;
 using Pipeline.Sql;
-using Pipeline.Storage.NetCdf;
 
 namespace Pipeline.Storage;
 

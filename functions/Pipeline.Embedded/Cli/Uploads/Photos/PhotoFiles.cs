@@ -1,5 +1,5 @@
+using Pipeline.NetCdf;
 using Pipeline.Storage;
-using Pipeline.Storage.NetCdf;
 using Pipeline.Training;
 using DataFile = Pipeline.Embedded.Cli.Uploads.LocalDataset.DataFile;
 

@@ -1,4 +1,4 @@
-namespace Pipeline.Storage.NetCdf;
+namespace Pipeline.NetCdf;
 
 /// <summary>
 /// Masks and unpacks a variable as xarray does, with null for NaN. Unlike the netCDF4 library, that ignores the valid range and the default
@@ -29,7 +29,14 @@ internal sealed class CfValues
 
     public bool IsInteger => _type.Kind != 'f' && _scale is null && _offset is null;
 
-    public bool ExceedsInt64 => _type is { Kind: 'u', Size: 8 };
+    /// <summary>The type of its values, unless they are times.</summary>
+    public ValueKind Kind => this switch
+    {
+        { IsInteger: true, _type: { Kind: 'u', Size: 8 } } => ValueKind.Unsigned,
+        { IsInteger: true } => ValueKind.Integer,
+        { IsSingle: true } => ValueKind.Single,
+        _ => ValueKind.Double,
+    };
 
     /// <summary>Whether it is unpacked in single precision.</summary>
     public bool IsSingle => (_scale?.Type, _offset?.Type) switch

@@ -2,13 +2,16 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using NodaTime;
 
-namespace Pipeline.Storage.NetCdf;
+namespace Pipeline.NetCdf;
 
 /// <summary>Decodes the times of the CF conventions, whose units read like <c>hours since 1900-01-01</c>, to microseconds.</summary>
 internal sealed partial class CfTime
 {
+    // Some climatologies lie in the year 0, which began 368 days before the Gregorian year 1.
+    private const int EarliestDay = -368;
+
     private static readonly LocalDate s_firstDay = new(1, 1, 1);
-    private static readonly DateTime s_gregorianStart = new(1582, 10, 15);
+    private static readonly LocalDate s_gregorianStart = new(1582, 10, 15);
 
     private readonly string _calendar;
     private readonly decimal _unit;
@@ -36,6 +39,9 @@ internal sealed partial class CfTime
 
     public bool HasNanoseconds => _unit < 1;
 
+    /// <summary>Whether its units count from a time that is no timestamp, as the year 1 of a model does.</summary>
+    public bool StartsEarly => _origin < (decimal)DayOf(IsMixed ? 1583 : 1, 1, 1) * TimeSpan.MicrosecondsPerDay;
+
     private bool IsMixed => _calendar is "standard" or "gregorian";
 
     /// <summary>Null if the units are not those of times.</summary>
@@ -54,22 +60,28 @@ internal sealed partial class CfTime
         }
     }
 
-    /// <exception cref="FormatException">A timestamp cannot have that date.</exception>
-    public DateTime ToTimestamp(decimal value)
-    {
-        var ((year, month, day), time) = Decode(value);
-        var date = year is >= 1 and <= 9999 ? new DateTime(year, month, day) : throw OutOfRange();
-        return IsMixed && date < s_gregorianStart ? throw OutOfRange() : date + time.ToTimeSpan();
-    }
+    /// <summary>Whether a timestamp means a time of this calendar. The standard calendar is the Julian one before October 1582.</summary>
+    public bool IsTimestamp(CalendarTime time) =>
+        time.IsGregorian && !(IsMixed && new LocalDate(time.Year, time.Month, time.Day) < s_gregorianStart);
 
-    public string ToText(decimal value)
+    /// <exception cref="FormatException">A timestamp cannot have that date.</exception>
+    public DateTime ToTimestamp(decimal value) => Decode(value) is var time && IsTimestamp(time)
+        ? new DateTime(time.Year, time.Month, time.Day) + time.Time.ToTimeSpan() : throw OutOfRange();
+
+    /// <exception cref="FormatException">The time is outside the years 0 to 9999.</exception>
+    public CalendarTime Decode(decimal value)
     {
-        var ((year, month, day), time) = Decode(value);
-        return string.Create(CultureInfo.InvariantCulture, $"{year:D4}-{month:D2}-{day:D2} {time:HH:mm:ss.FFFFFF}");
+        var max = DateTime.MaxValue.Ticks / TimeSpan.TicksPerMicrosecond;
+        var microseconds = Math.Abs(value) < max / _unit ? Math.Round(_origin + (value * _unit)) : throw OutOfRange();
+        var days = Math.Floor(microseconds / TimeSpan.MicrosecondsPerDay);
+        if (days < (_months.Length > 0 ? 0 : EarliestDay) || microseconds > max) throw OutOfRange();
+        var (year, month, day) = DateOf((int)days);
+        var time = new TimeOnly((long)(microseconds - (days * TimeSpan.MicrosecondsPerDay)) * TimeSpan.TicksPerMicrosecond);
+        return year is >= 0 and <= 9999 ? new CalendarTime(year, month, day, time) : throw OutOfRange();
     }
 
     public static FormatException OutOfRange() =>
-        new("A time is outside the years 1 to 9999, or before the Gregorian calendar began. Check its units and _FillValue.");
+        new("A time is outside the years that its column can have. Check its units and _FillValue.");
 
     private static int[] MonthsOf(string calendar) => calendar switch
     {
@@ -106,20 +118,12 @@ internal sealed partial class CfTime
         return Period.DaysBetween(s_firstDay, date.WithCalendar(CalendarSystem.Iso));
     }
 
-    private ((int Year, int Month, int Day) Date, TimeOnly Time) Decode(decimal value)
-    {
-        var max = DateTime.MaxValue.Ticks / TimeSpan.TicksPerMicrosecond;
-        var microseconds = Math.Abs(value) < max / _unit ? Math.Round(_origin + (value * _unit)) : throw OutOfRange();
-        if (microseconds < 0 || microseconds > max) throw OutOfRange();
-        var (days, rest) = Math.DivRem((long)microseconds, TimeSpan.MicrosecondsPerDay);
-        return (DateOf((int)days), new TimeOnly(rest * TimeSpan.TicksPerMicrosecond));
-    }
-
     private (int Year, int Month, int Day) DateOf(int days)
     {
         if (_months.Length == 0)
         {
-            var date = s_firstDay.PlusDays(days).WithCalendar(_calendar == "julian" ? CalendarSystem.Julian : CalendarSystem.Iso);
+            var date = s_firstDay.PlusDays(days);
+            if (_calendar == "julian" || (IsMixed && date < s_gregorianStart)) date = date.WithCalendar(CalendarSystem.Julian);
             return (date.Year, date.Month, date.Day);
         }
 

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Pipeline.Storage.NetCdf;
+namespace Pipeline.NetCdf;
 
 /// <summary>Reads the variables of NetCDF's classic, 64-bit offset and 64-bit data formats.</summary>
 internal sealed class ClassicNetCdfReader(Stream file, int version)
@@ -36,17 +36,10 @@ internal sealed class ClassicNetCdfReader(Stream file, int version)
         var (name, declared, attributes, type, begin) = variable;
         var dimensions = declared.ConvertAll(d => d.Length == 0 ? (d.Name, Length: records) : d);
         var array = new StridedArray(file, begin, type, dimensions.ConvertAll(d => d.Length), variable.IsRecord ? recordSize : null);
-        if (type.IsSupported)
-            return new NumericVariable(name, dimensions, type, attributes.GetValueOrDefault, array.Read);
-        // The last dimension of text runs along its characters.
-        if (dimensions is not [.., (_, > 0 and <= ushort.MaxValue and var width)])
-            return new NetCdfVariable(name, dimensions);
-        return new TextVariable(
-            name, dimensions[..^1],
-            slab => [.. array.Read(new Slab([.. slab.Ranges, (0, (int)width)])).Bytes.Chunk((int)width).Select(Text)]);
+        NetCdfVariable opened = type.IsSupported ? new NumericVariable(name, dimensions, type, array.Read)
+            : new CharVariable(name, dimensions, slab => array.Read(slab).Bytes);
+        return opened with { Attribute = attributes.GetValueOrDefault };
     }
-
-    private static string Text(byte[] bytes) => Encoding.UTF8.GetString(bytes).TrimEnd('\0');
 
     private Variable ReadVariable(List<(string Name, long Length)> all)
     {
@@ -65,7 +58,7 @@ internal sealed class ClassicNetCdfReader(Stream file, int version)
     {
         var (name, type, count) = (Name(), Type(), Count());
         var bytes = Padded((long)count * type.Size);
-        return (name, value: type.IsSupported ? new NumberArray(type, bytes) : (object)Text(bytes));
+        return (name, value: type.IsSupported ? new NumberArray(type, bytes) : (object)CharVariable.Decode(bytes));
     }).DistinctBy(a => a.name).ToDictionary();
 
     private List<T> List<T>(Func<T> read)

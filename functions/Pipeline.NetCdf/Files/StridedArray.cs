@@ -1,4 +1,4 @@
-namespace Pipeline.Storage.NetCdf;
+namespace Pipeline.NetCdf;
 
 /// <summary>An uncompressed array in a seekable file.</summary>
 internal sealed class StridedArray

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Pipeline.Storage.NetCdf;
+namespace Pipeline.NetCdf;
 
 /// <summary>The binary type of an array's elements, in NumPy's terms.</summary>
 /// <param name="Kind">f for floating point, i for signed, u for unsigned and b for Boolean.</param>

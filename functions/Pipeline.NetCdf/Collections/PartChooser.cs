@@ -1,0 +1,108 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Pipeline.NetCdf;
+
+/// <summary>What one file adds to a selection.</summary>
+/// <param name="File">The file.</param>
+/// <param name="Variables">The variables for which it is read. Others are read from it too, but do not decide which files are.</param>
+/// <param name="Dimensions">The dimensions along which it is read.</param>
+internal sealed record Part(FileHeader File, IReadOnlyList<string> Variables, IReadOnlyList<string> Dimensions)
+{
+    /// <summary>Equal for parts with the same variables.</summary>
+    public string Layer => string.Join('\n', Variables);
+
+    public bool Has(string dimension) => Dimensions.Contains(dimension);
+
+    public Axis this[string dimension] => File.Axes[dimension];
+
+    /// <summary>Equal for parts with the same coordinates along some dimensions.</summary>
+    public string IdentityOf(IEnumerable<string> dimensions) =>
+        string.Join('\n', dimensions.Select(dimension => Has(dimension) ? this[dimension].Identity : ""));
+}
+
+/// <summary>Finds the files from which some columns are read.</summary>
+internal sealed class PartChooser(IReadOnlyList<FileHeader> files, IReadOnlyList<string> dimensions, Func<FileLocation, NetCdfFile> open)
+{
+    private readonly Dictionary<FileHeader, Part> _parts = [];
+
+    /// <summary>Whether a variable that several files repeat is read from each of them.</summary>
+    public bool KeepsCopies { get; init; }
+
+    /// <param name="wanted">The columns. The earlier ones decide first.</param>
+    /// <exception cref="NetCdfException">The dimensions of a variable differ between files.</exception>
+    public List<Part> Choose(IEnumerable<CollectionColumn> wanted)
+    {
+        var variables = wanted.Where(column => column.Variable is { Role: not VariableRole.Coordinate }).Select(column => column.Variable!);
+        foreach (var variable in variables.Where(variable => !ComesAlong(variable))) AddHolders(variable);
+        foreach (var dimension in dimensions.Where(name => !_parts.Values.Any(part => part.Has(name)))) AddDimension(dimension);
+        var parts = files.Where(_parts.ContainsKey).Select(file => _parts[file]).ToList();
+        return KeepsCopies ? parts : WithoutCopies(parts);
+    }
+
+    // Cell areas or bounds lie in the files of many variables. Those of the chosen files are meant.
+    private bool ComesAlong(VariableHeader variable) => _parts.Values.Any(part => part.File.Variables.ContainsKey(variable.Name)
+        && (variable.Role != VariableRole.Data || variable.Dimensions.Count < part.Dimensions.Count));
+
+    private void AddHolders(VariableHeader variable)
+    {
+        var holders = files.Where(file => file.Variables.ContainsKey(variable.Name)).ToList();
+        foreach (var file in holders)
+        {
+            var own = file.Variables[variable.Name].Dimensions;
+            if (!own.ToHashSet().SetEquals(variable.Dimensions))
+            {
+                throw new NetCdfException(
+                    $"'{variable.Name}' has the dimensions ({string.Join(", ", variable.Dimensions)}) in '{holders[0].Name}', but "
+                    + $"({string.Join(", ", own)}) in '{file.Name}'. Choose the files of one kind with a glob.");
+            }
+
+            var part = _parts.GetValueOrDefault(file) ?? new Part(file, [], []);
+            _parts[file] = new Part(file, [.. part.Variables.Union([variable.Name])], [.. part.Dimensions.Union(own)]);
+        }
+    }
+
+    private void AddDimension(string dimension)
+    {
+        var chosen = _parts.Values.Where(part => part.File.Axes.ContainsKey(dimension)).ToList();
+        if (chosen.Count == 0)
+            chosen = [.. files.Where(file => file.Axes.ContainsKey(dimension)).Select(file => new Part(file, [], []))];
+        foreach (var part in chosen) _parts[part.File] = part with { Dimensions = [.. part.Dimensions, dimension] };
+    }
+
+    // Each file of a series repeats its grid, and often a mask or the cells' areas. These count once if their values are equal.
+    private List<Part> WithoutCopies(List<Part> parts)
+    {
+        var copies = parts.Where(part => part.Variables.All(name => IsConstant(part.File, part.File.Variables[name])))
+            .GroupBy(part => (part.Layer, part.IdentityOf(dimensions))).Where(same => same.Count() > 1)
+            .SelectMany(same => same.GroupBy(HashOfValues).SelectMany(equal => equal.Skip(1)));
+        return [.. parts.Except(copies)];
+    }
+
+    private static bool IsConstant(FileHeader file, VariableHeader variable) => variable.Role != VariableRole.Data
+        || (variable.Dimensions.Count < file.Main.Dimensions.Count && !variable.Dimensions.Any(name => file.Axes[name].IsTime));
+
+    private string HashOfValues(Part part)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var file = part.Variables.Count == 0 ? null : NetCdfException.Of(part.File.Location, () => open(part.File.Location));
+        foreach (var variable in part.Variables.Select(name => file!.Variables.First(own => own.Name == name)))
+        {
+            // Equal numbers of days since different dates are different times.
+            hash.AppendData(Encoding.UTF8.GetBytes($"{part.File.Variables[variable.Name].Units}"));
+            long[] shape = [.. variable.Dimensions.Select(dimension => dimension.Length)];
+            foreach (var slab in new Tile(shape, Tile.SlabShapeFor(shape, new long[shape.Length]), []).CutSlabs())
+                hash.AppendData(NetCdfException.Of(part.File.Location, () => BytesOf(variable, slab)));
+        }
+
+        return Convert.ToHexString(hash.GetHashAndReset());
+    }
+
+    private static byte[] BytesOf(NetCdfVariable variable, Slab slab)
+    {
+        if (variable is TextVariable text) return Encoding.UTF8.GetBytes(string.Join('\0', text.Read(slab)));
+        var values = Array.ConvertAll(new CfValues((NumericVariable)variable).ReadFloats(slab, n => n), n => n ?? double.NaN);
+        return MemoryMarshal.AsBytes(values.AsSpan()).ToArray();
+    }
+}
