@@ -31,6 +31,8 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
             "Whether to slow short waves near the poles, which allows a much longer time step.");
         public static readonly SpecField<double> Perturbation = Table.Number("perturbation", 0, 100, 0,
             "The standard deviation of random noise on the initial height, in metres.");
+        public static readonly SpecField<double?> PerturbationScale = Table.Number("perturbationKm", 100, 5_000,
+            "Makes that noise smooth over this many kilometres, with winds that balance it, so that the flow carries it.");
         public static readonly SpecField<long> Seed = Table.Integer("seed", 0L, uint.MaxValue, 0L, "The seed of that noise.");
         public static readonly FlowParameters Flow = new(Table);
     }
@@ -52,6 +54,9 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
         var noise = (Metres: parameters.Read(Fields.Perturbation), Seed: (ulong)parameters.Read(Fields.Seed));
         if (parameters.Has("seed") && !parameters.Has("perturbation"))
             parameters.Fault("seed", "'seed' applies only with 'perturbation'. Set that, or remove the seed.");
+        if (parameters.Has("perturbationKm") && !parameters.Has("perturbation"))
+            parameters.Fault("perturbationKm", "'perturbationKm' applies only with 'perturbation'. Set that to its size in metres.");
+        var eddies = parameters.Read(Fields.PerturbationScale) is { } km ? new BalancedNoise(noise.Metres, km * 1000, noise.Seed) : null;
         var isFiltered = parameters.Read(Fields.PolarFilter);
         var largest = isFiltered ? LargestFilteredTimeStep(sphere, flow) : LargestTimeStep(sphere, flow);
         if (LargestFilteredTimeStep(sphere, flow) / largest is var gain and > MinNotedGain)
@@ -78,7 +83,8 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
             () => new ShallowWaterProgram(sphere, flow, timeStep, inner)
             {
                 IsFiltered = isFiltered,
-                Perturbation = noise,
+                Perturbation = eddies is null ? noise : default,
+                Eddies = eddies,
                 TotalSteps = total,
             },
             supersteps, notes)

@@ -28,6 +28,9 @@ internal sealed class ShallowWaterProgram(Sphere sphere, IShallowWaterFlow flow,
     /// <summary>The standard deviation of the noise on the initial height, and its seed.</summary>
     public (double Metres, ulong Seed) Perturbation { get; init; }
 
+    /// <summary>The smooth perturbation of the initial height and winds; null for none.</summary>
+    public BalancedNoise? Eddies { get; init; }
+
     /// <inheritdoc cref="ProgramPlan.TotalSteps"/>
     public long? TotalSteps { get; init; }
 
@@ -143,7 +146,10 @@ internal sealed class ShallowWaterProgram(Sphere sphere, IShallowWaterFlow flow,
         for (var row = 0; row < window.Height; row++)
         {
             for (var column = 0; column < window.Width; column++)
+            {
                 cells.Row(row)[column] = valueAt(longitudes[column], latitudes[row]);
+                if (Eddies is not null) cells.Row(row)[column] += Eddies.At(field, longitudes[column], latitudes[row]);
+            }
         }
         return cells;
     }

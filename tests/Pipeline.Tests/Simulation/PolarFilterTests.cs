@@ -56,4 +56,23 @@ public sealed class PolarFilterTests
             return [.. end.Field("height"), .. end.Field("u"), .. end.Field("v")];
         }
     }
+
+    [Fact]
+    public void BalancedNoise_AtMidLatitudes_HasItsSize_AndGeostrophicWinds()
+    {
+        const double Latitude = Math.PI / 4, Step = 1e-5;
+        var members = Enumerable.Range(1, 400).Select(seed => new BalancedNoise(5, 500_000, (ulong)seed)).ToList();
+
+        Assert.InRange(Math.Sqrt(members.Average(noise => Math.Pow(noise.At(FlowField.Surface, 1, Latitude), 2))), 4.5, 5.5);
+        Assert.All(members, noise =>
+        {
+            var eastward = -(Stream(noise, 1, Latitude + Step) - Stream(noise, 1, Latitude - Step)) / (2 * Step * Sphere.Radius);
+            var northward = (Stream(noise, 1 + Step, Latitude) - Stream(noise, 1 - Step, Latitude)) / (2 * Step * Sphere.Radius);
+            Assert.Equal(eastward, noise.At(FlowField.Eastward, 1, Latitude), 1e-4);
+            Assert.Equal(northward / Math.Cos(Latitude), noise.At(FlowField.Northward, 1, Latitude), 1e-4);
+        });
+
+        static double Stream(BalancedNoise noise, double longitude, double latitude) =>
+            Sphere.Gravity * noise.At(FlowField.Surface, longitude, latitude) / (2 * Sphere.Rotation * Math.Sin(latitude));
+    }
 }

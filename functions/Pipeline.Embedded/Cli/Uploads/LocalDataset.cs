@@ -78,7 +78,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
             throw new CliException(CliFault.InvalidInput($"Cannot read {path}.", advice));
         if (File.Exists(full)) return OpenFile(path, full, lines);
         var all = LocalGlob.Is(path, workingFolder) ? LocalGlob.Match(path, workingFolder)
-            : Directory.Exists(full) ? FolderListing.Of(full, full)
+            : Directory.Exists(full) ? LocalListing.Of(full, full)
             : throw MissingFile.Of($"There is no file or folder {path}.", full);
         if (lines && AsLines(path, all, file => !IsParquet(file.FullPath)) is { Files.Count: > 0 } text) return text;
         if (Select(path, all) is { Files.Count: > 0 } dataset) return dataset;
@@ -96,7 +96,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     private static LocalDataset OpenFile(string path, string full, bool lines)
     {
         var file = new DataFile(full, Path.GetFileName(full), new FileInfo(full).Length);
-        var listing = new FolderListing([file], []);
+        var listing = new LocalListing([file], []);
         if ((lines && !IsParquet(full)) || LogName().IsMatch(full)) return AsLines(path, listing, _ => true);
         if (IsData(full) || DatasetFolders.IsFileByName(full)) return new LocalDataset(path, [file]) { Account = new([file.Path], []) };
         if (PhotoFiles.ConversionAdvice(full) is { } advice) throw new CliException(CliFault.InvalidInput($"Cannot read {path}.", advice));
@@ -146,7 +146,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         if (Nearby(path, ObjectName.CheckPath, folder).FirstOrDefault(Directory.Exists) is not { } full)
             return null;
         var inner = string.Concat(path.Split('/').Skip(1).Select(part => part + "/"));
-        var all = FolderListing.Of(full, full);
+        var all = LocalListing.Of(full, full);
         var files = all.Files.FindAll(file => !file.IsHidden && DatasetFolders.IsFileByName(file.Path));
         return new LocalDataset(Shown(full, workingFolder), files.ConvertAll(file => file with { Path = inner + file.Path }))
         {
@@ -176,20 +176,20 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
 
     private static LocalDataset ReadFolder(string shown, string folder)
     {
-        var all = FolderListing.Of(folder, folder);
+        var all = LocalListing.Of(folder, folder);
         return Select(shown, all) is { Files.Count: > 0 } tables ? tables
             : AsLines(shown, all, file => file.IsText || LogName().IsMatch(file.Path));
     }
 
     // The app recognizes a file of lines by its extension, which is added to the file's own.
-    private static LocalDataset AsLines(string shown, FolderListing all, Func<DataFile, bool> isText)
+    private static LocalDataset AsLines(string shown, LocalListing all, Func<DataFile, bool> isText)
     {
         var texts = all.Files.FindAll(file => (all.Files.Count == 1 || !file.IsHidden) && isText(file));
         var files = texts.ConvertAll(file => LineTable.Is(file.Path) ? file : file with { Path = file.Path + LineTable.Extension });
         return new LocalDataset(shown, files) { Account = all.Account(texts, _ => "The extension is not that of a text file or a log.") };
     }
 
-    private static LocalDataset Select(string shown, FolderListing all)
+    private static LocalDataset Select(string shown, LocalListing all)
     {
         var tables = all.Files.FindAll(file => !file.IsHidden
             && (IsData(file.FullPath) || (file.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{file.Path}"))));

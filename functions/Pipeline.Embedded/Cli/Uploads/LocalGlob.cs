@@ -12,7 +12,7 @@ internal static class LocalGlob
 
     /// <summary>The files that match, and those in folders that match, by their paths from the last folder before a wildcard.</summary>
     /// <exception cref="CliException">There are none, or the glob is invalid.</exception>
-    public static FolderListing Match(string glob, string workingFolder)
+    public static LocalListing Match(string glob, string workingFolder)
     {
         char[] separators = ['/', Path.DirectorySeparatorChar];
         var start = glob.LastIndexOfAny(separators, Glob.IndexOfWildcard(glob)) + 1;
@@ -29,14 +29,14 @@ internal static class LocalGlob
                 : folders.SelectMany(Directory.EnumerateFileSystemEntries).Where(path => name.IsMatch(Path.GetFileName(path)))).Distinct()];
         }
 
-        var found = FolderListing.Join(matches.ConvertAll(path =>
-            File.Exists(path) ? new FolderListing([LocalDataset.DataFile.Of(root, path)], []) : FolderListing.Of(root, path)));
+        var found = LocalListing.Join(matches.ConvertAll(path =>
+            File.Exists(path) ? new LocalListing([LocalDataset.DataFile.Of(root, path)], []) : LocalListing.Of(root, path)));
         var photos = PhotoFiles.Among(found.Files).ToHashSet();
         var isVisible = found.Files.ToLookup(file => !file.IsHidden || photos.Contains(file));
         List<LocalDataset.DataFile> files = [.. isVisible[true]];
         RejectDeltaTables(glob, root, files);
-        var hidden = isVisible[false].Select(file => FileAccount.Skip(file.Path, FolderListing.IsHidden));
-        return files.Count > 0 ? new FolderListing(files, [.. hidden, .. found.Unread])
+        var hidden = isVisible[false].Select(file => FileAccount.Skip(file.Path, LocalListing.IsHidden));
+        return files.Count > 0 ? new LocalListing(files, [.. hidden, .. found.Unread])
             : throw new CliException(CliFault.NotFound($"No file matches {glob}.", Hint(root)));
     }
 

@@ -12,7 +12,7 @@ internal static class PhotoFolder
     /// <param name="source">The folder, as it is shown.</param>
     /// <param name="listing">What it has.</param>
     /// <param name="tables">Its table files.</param>
-    public static LocalDataset? TryRead(string source, FolderListing listing, IReadOnlyList<DataFile> tables)
+    public static LocalDataset? TryRead(string source, LocalListing listing, IReadOnlyList<DataFile> tables)
     {
         var photos = PhotoFiles.Among(listing.Files);
         if (!PhotoFiles.AreTheData(photos, listing.Files.FindAll(file => !file.IsHidden))) return null;
@@ -21,7 +21,7 @@ internal static class PhotoFolder
     }
 
     private static async Task<LocalDataset?> TryReadAsync(
-        string source, FolderListing listing, List<DataFile> photos, IReadOnlyList<DataFile> tables)
+        string source, LocalListing listing, List<DataFile> photos, IReadOnlyList<DataFile> tables)
     {
         var names = new Lazy<PhotoNames>(() => new PhotoNames(photos));
         var labels = new List<LabelTable>();
@@ -31,7 +31,7 @@ internal static class PhotoFolder
         }
 
         if (tables.Count > 0 && labels.Count == 0) return null;
-        var links = listing.Unread.Where(issue => issue.Explanation == FolderListing.IsLink).Select(issue => issue.Path).ToList();
+        var links = listing.Unread.Where(issue => issue.Explanation == LocalListing.IsLink).Select(issue => issue.Path).ToList();
         var table = PhotoTable.OfFolders(photos, links);
         if (labels.Count > 0) table = LabelTable.Join(table, labels);
         List<DataFile> used = [.. photos.Where(photo => PhotoFiles.IsReadable(photo.Path)), .. labels.Select(label => label.File)];

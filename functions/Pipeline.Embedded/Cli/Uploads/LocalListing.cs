@@ -6,7 +6,7 @@ namespace Pipeline.Embedded.Cli.Uploads;
 /// <summary>All that a local folder or a glob has.</summary>
 /// <param name="Files">The files that may be read, in the order of their paths.</param>
 /// <param name="Unread">The hidden files, and the folders that are not entered, whose paths end with a slash.</param>
-internal sealed record FolderListing(List<DataFile> Files, List<FileIssue> Unread)
+internal sealed record LocalListing(List<DataFile> Files, List<FileIssue> Unread)
 {
     public const string IsHidden = "Hidden files and markers, whose names start with '.' or '_', are not read.";
     public const string IsLink = "A link to a folder is not followed. Name its target, or move that here.";
@@ -15,9 +15,9 @@ internal sealed record FolderListing(List<DataFile> Files, List<FileIssue> Unrea
     private const int MaxDepth = 16;
 
     /// <summary>Lists a folder and its subfolders, with the paths from <paramref name="root"/>.</summary>
-    public static FolderListing Of(string root, string folder)
+    public static LocalListing Of(string root, string folder)
     {
-        var listing = new FolderListing([], []);
+        var listing = new LocalListing([], []);
         var pending = new Stack<(DirectoryInfo Folder, int Depth)>([(new DirectoryInfo(folder), 0)]);
         while (pending.TryPop(out var next))
         {
@@ -34,7 +34,7 @@ internal sealed record FolderListing(List<DataFile> Files, List<FileIssue> Unrea
     }
 
     /// <summary>Several listings as one, with each path once.</summary>
-    public static FolderListing Join(IReadOnlyList<FolderListing> parts) => new(
+    public static LocalListing Join(IReadOnlyList<LocalListing> parts) => new(
         [.. parts.SelectMany(part => part.Files).DistinctBy(file => file.Path).OrderBy(file => file.Path, StringComparer.Ordinal)],
         [.. parts.SelectMany(part => part.Unread).DistinctBy(issue => issue.Path).OrderBy(issue => issue.Path, StringComparer.Ordinal)]);
 
