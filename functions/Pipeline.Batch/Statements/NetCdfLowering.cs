@@ -22,7 +22,8 @@ internal static class NetCdfLowering
         using var parser = new QueryBinder([]);
         var editor = new TreeEditor(parser.Parser, sql, await parser.Parser.ParseGeneratedAsync(sql, ct));
         var binder = new ArrayBinder(
-            editor, name => Find(name)?.Dataset.NetCdf is { } files ? ColumnsOf(files.Collection) : null, name => Find(name)?.Schema.Columns);
+            editor, name => Find(name)?.Dataset.NetCdf is { } files ? ColumnsOf(files.Collection) : null,
+                name => Find(name)?.Schema.Columns);
         new CalendarRewriter(editor).Rewrite(binder);
         foreach (var references in binder.References.GroupBy(reference => Find(reference.Table)!))
         {

@@ -25,7 +25,7 @@ internal sealed record LayoutColumn(string Name, ColumnOrigin Origin, string Sou
 
 /// <summary>A file that has values for a tile.</summary>
 /// <param name="File">The file.</param>
-/// <param name="Offsets">For each dimension of the layout, the file's index of the tile's first cell; null if it is not read along it.</param>
+/// <param name="Offsets">The file's index of the tile's first cell along each dimension; null for one that it is not read along.</param>
 internal sealed record TileSource(FileLocation File, IReadOnlyList<long?> Offsets);
 
 /// <summary>A box of cells that all its files have. A column is read from the first file that has it.</summary>

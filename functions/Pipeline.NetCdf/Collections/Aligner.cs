@@ -21,8 +21,10 @@ internal sealed class Aligner(List<Part> member, List<Part> all, IReadOnlyList<s
     /// <exception cref="NetCdfException">The files do not align.</exception>
     public List<AlignedTile> Cut()
     {
-        if (member is [var only] && all.TrueForAll(part => part.Variables.SequenceEqual(only.Variables))) return [TileOf([(only, 0)], null, 0)];
-        var along = dimensions.Where(Differs).OrderByDescending(name => member.Exists(part => part.Has(name) && part[name].IsTime)).FirstOrDefault();
+        if (member is [var only] && all.TrueForAll(part => part.Variables.SequenceEqual(only.Variables)))
+            return [TileOf([(only, 0)], null, 0)];
+        var along = dimensions.Where(Differs)
+            .OrderByDescending(name => member.Exists(part => part.Has(name) && part[name].IsTime)).FirstOrDefault();
         var across = dimensions.Where(name => name != along).ToList();
         var widest = member.MaxBy(part => part.Dimensions.Count)!.Dimensions;
         var isLead = member.ToLookup(part => widest.All(part.Has));
@@ -48,12 +50,13 @@ internal sealed class Aligner(List<Part> member, List<Part> all, IReadOnlyList<s
         var pair = $"'{one.File.Name}' and '{other.File.Name}'";
         return new(FirstDifference(one, other, among) is { } name
             ? $"{pair} do not align: their coordinates of '{name}' differ ({one[name]} and {other[name]}). {Advice}"
-            : $"'{one.File.Name}' has no file of {NetCdfException.Quote(other.Variables.Except(one.Variables))} to go with it. The paths of "
-                + "one member may differ only in the variable's name and the period. Add that file, or choose files with a glob.");
+            : $"'{one.File.Name}' has no file of {NetCdfException.Quote(other.Variables.Except(one.Variables))} to go with it. "
+                + "A member's paths may differ only in the variable's name and the period. Add that file, or choose files with a glob.");
     }
 
     private bool Differs(string dimension) =>
-        member.Where(part => part.Has(dimension)).ToList() is [var first, .. var rest] && !rest.TrueForAll(part => part[dimension].Matches(first[dimension]));
+        member.Where(part => part.Has(dimension)).ToList() is [var first, .. var rest]
+            && !rest.TrueForAll(part => part[dimension].Matches(first[dimension]));
 
     private List<AlignedTile> CutAlong(List<Part> parts, string along)
     {
@@ -69,7 +72,8 @@ internal sealed class Aligner(List<Part> member, List<Part> all, IReadOnlyList<s
         var tiles = new List<AlignedTile>();
         foreach (var (start, end) in cuts.Zip(cuts.Skip(1)))
         {
-            var covering = ranges.Where(range => range.Start <= start && end <= range.End).Select(range => (range.Part, start - range.Start)).ToList();
+            var covering = ranges.Where(range => range.Start <= start && end <= range.End)
+                .Select(range => (range.Part, start - range.Start)).ToList();
             if (covering.Count > 0) tiles.Add(TileOf([.. covering, .. constant], along, end - start));
         }
 
@@ -93,7 +97,8 @@ internal sealed class Aligner(List<Part> member, List<Part> all, IReadOnlyList<s
         });
 
         Part Another(Part part) => parts.Where(other => !other[along].Matches(part[along]))
-            .OrderBy(other => other[along].Least > part[along].Greatest || other[along].Greatest < part[along].Least).FirstOrDefault() ?? part;
+            .OrderBy(other => other[along].Least > part[along].Greatest || other[along].Greatest < part[along].Least)
+                .FirstOrDefault() ?? part;
     }
 
     private AlignedTile TileOf(List<(Part Part, long Offset)> sources, string? along, long length)
@@ -103,7 +108,8 @@ internal sealed class Aligner(List<Part> member, List<Part> all, IReadOnlyList<s
         foreach (var (index, (part, _)) in sources.Index())
         {
             var clash = sources.Take(index).Select(earlier => earlier.Part).FirstOrDefault(earlier =>
-                earlier.Variables.Intersect(part.Variables).Any() || FirstDifference(earlier, part, dimensions.Where(name => name != along)) is not null);
+                earlier.Variables.Intersect(part.Variables).Any()
+                    || FirstDifference(earlier, part, dimensions.Where(name => name != along)) is not null);
             if (clash is not null) throw Misaligned(clash, part, dimensions);
         }
 
@@ -123,7 +129,8 @@ internal sealed class Aligner(List<Part> member, List<Part> all, IReadOnlyList<s
     private void EnsureVariablesMeet(List<AlignedTile> tiles, Part lead, List<string> across)
     {
         if (tiles.Count == 0) return;
-        var together = tiles.Select(tile => tile.Parts.SelectMany(source => source.Part.Variables).ToList()).Concat(all.Select(part => part.Variables));
+        var together = tiles.Select(tile => tile.Parts.SelectMany(source => source.Part.Variables).ToList())
+            .Concat(all.Select(part => part.Variables));
         var met = together.Where(variables => variables.Intersect(lead.Variables).Any()).SelectMany(variables => variables);
         if (lead.Variables.Count == 0 || Variables.Except(met).FirstOrDefault() is not { } apart) return;
         var other = member.Concat(all).First(part => part.Variables.Contains(apart));

@@ -18,8 +18,8 @@ internal sealed class CellSelection
         (Dimensions, _all) = (dimensions, columns);
         _files = tiles.SelectMany(tile => tile.Parts).Select(source => source.Part.File).Distinct().ToDictionary(file => file.Location);
         Columns = columns.ConvertAll(column => column.Cell with { Kind = KindOf(column) });
-        Warnings = [.. read.SelectMany(WarningsOf).OfType<string>().Distinct()];
         Tiles = tiles.ConvertAll(TileOf);
+        Warnings = [.. read.SelectMany(WarningsOf).OfType<string>().Distinct()];
     }
 
     public IReadOnlyList<string> Dimensions { get; }
@@ -74,7 +74,8 @@ internal sealed class CellSelection
     {
         if (HoldersOf(column) is not [var first, .. var others])
             return column.Cell.Origin == ColumnOrigin.Dimension ? ValueKind.Integer : column.Cell.Kind;
-        return others.Aggregate(first.Variable.Kind, (kind, other) => ValueKinds.Common(kind, other.Variable.Kind) ?? throw new NetCdfException(
+        return others.Aggregate(first.Variable.Kind, (kind, other) => ValueKinds.Common(kind, other.Variable.Kind)
+            ?? throw new NetCdfException(
             $"'{column.Spelling}' is {first.Variable.Kind.ToSql()} in '{first.File.Name}', but {other.Variable.Kind.ToSql()} in "
             + $"'{other.File.Name}'. Choose the files of one kind with a glob."));
     }
@@ -83,9 +84,15 @@ internal sealed class CellSelection
     {
         var holders = HoldersOf(column);
         foreach (var (_, variable) in holders) yield return variable.Warning;
+        var paths = holders.Where(one => one.Variable.Role == VariableRole.Data).Select(one => one.File.Location).ToHashSet();
+        if (holders.Exists(one => one.Variable.Dimensions.Any(name => one.File.Axes[name].IsTime))
+            && Tiles.Any(tile => tile.Sources.Count(source => paths.Contains(source.File)) > 1))
+            yield return $"Several of the joined files have '{column.Spelling}'. It is read from the first, and not compared.";
         var kind = KindOf(column);
-        if (kind == ValueKind.CalendarText) yield return $"Read '{column.Spelling}' as strings: its calendar has dates that timestamps lack.";
-        if (!kind.IsTime() && holders.Where(one => one.Variable.Units is not null).DistinctBy(one => one.Variable.Units).ToList() is [var a, var b, ..])
+        if (kind == ValueKind.CalendarText)
+            yield return $"Read '{column.Spelling}' as strings: its calendar has dates that timestamps lack.";
+        if (!kind.IsTime() && holders.Where(one => one.Variable.Units is not null)
+            .DistinctBy(one => one.Variable.Units).ToList() is [var a, var b, ..])
         {
             yield return $"'{column.Spelling}' has the units '{a.Variable.Units}' in '{a.File.Name}', but '{b.Variable.Units}' in "
                 + $"'{b.File.Name}'. Its values are not converted.";
@@ -101,7 +108,8 @@ internal sealed class CellSelection
                 + $"'{part.File.Name}'. Query variables with different dimensions separately, or split the file.");
         }
 
-        var lead = part.Variables.Count > 0 ? part.File.Variables[part.Variables[0]] : part.File.Variables.GetValueOrDefault(part.Dimensions[0]);
+        var lead = part.Variables.Count > 0 ? part.File.Variables[part.Variables[0]]
+            : part.File.Variables.GetValueOrDefault(part.Dimensions[0]);
         var chunk = lead?.Dimensions.Zip(lead.Chunk).ToDictionary() ?? [];
         var slabShape = Tile.SlabShapeFor(tile.Shape, [.. Dimensions.Select(name => chunk.GetValueOrDefault(name))]);
         return new Tile(tile.Shape, slabShape, [.. tile.Parts.Select(source => new TileSource(source.Part.File.Location, source.Offsets))]);

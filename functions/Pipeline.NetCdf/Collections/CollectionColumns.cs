@@ -38,12 +38,14 @@ internal static class CollectionColumns
         var taken = columns.SelectMany(column => new[] { column.Name, column.Spelling }).ToHashSet(s_sql);
         if (TimeAmong(columns) is { } time)
         {
-            (string Name, ColumnOrigin Origin)[] parts = [("year", ColumnOrigin.Year), ("month", ColumnOrigin.Month), ("day", ColumnOrigin.Day)];
+            (string Name, ColumnOrigin Origin)[] parts =
+                [("year", ColumnOrigin.Year), ("month", ColumnOrigin.Month), ("day", ColumnOrigin.Day)];
             columns.AddRange(parts.Where(part => taken.Add(part.Name))
                 .Select(part => new CollectionColumn(new(part.Name, part.Origin, time.Name, ValueKind.Integer), time)));
         }
 
-        columns.Add(new CollectionColumn(new(taken.Add("file") ? "file" : Numbered("file", taken), ColumnOrigin.File, "", ValueKind.String), null));
+        columns.Add(new CollectionColumn(
+            new(taken.Add("file") ? "file" : Numbered("file", taken), ColumnOrigin.File, "", ValueKind.String), null));
         return columns;
     }
 
@@ -60,7 +62,8 @@ internal static class CollectionColumns
     }
 
     private static string Numbered(string name, HashSet<string> taken) =>
-        Enumerable.Range(1, taken.Count + 1).Select(number => string.Create(CultureInfo.InvariantCulture, $"{name}_{number}")).First(taken.Add);
+        Enumerable.Range(1, taken.Count + 1).Select(number => string.Create(CultureInfo.InvariantCulture, $"{name}_{number}"))
+            .First(taken.Add);
 
     // The one called time, or else the only dimension of times.
     private static VariableHeader? TimeAmong(List<CollectionColumn> columns)

@@ -34,7 +34,8 @@ internal sealed partial class Members(List<Part> parts, IReadOnlyList<string> di
             return parts.ConvertAll(part => new List<Part> { part });
         }
 
-        var shared = layers.Where(layer => !dimensions.All(layer.First().Has) && !Overlaps([.. layer]).Any()).SelectMany(layer => layer).ToList();
+        var shared = layers.Where(layer => !dimensions.All(layer.First().Has) && !Overlaps([.. layer]).Any())
+            .SelectMany(layer => layer).ToList();
         var own = parts.Except(shared).ToList();
         if (own.Count == 0) return [parts];
         foreach (var memberOf in new Func<Part, string>[] { _ => "", WithoutPeriod, WithoutVariable })
@@ -65,7 +66,8 @@ internal sealed partial class Members(List<Part> parts, IReadOnlyList<string> di
             var differing = one.Dimensions.Intersect(other.Dimensions)
                 .FirstOrDefault(name => one[name].HasCoordinates && !one[name].Matches(other[name]));
             if (differing is null) continue;
-            throw new NetCdfException($"'{one.File.Name}' and '{other.File.Name}' overlap along '{differing}', so some cells would count twice. "
+            throw new NetCdfException(
+                $"'{one.File.Name}' and '{other.File.Name}' overlap along '{differing}', so some cells would count twice. "
                 + $"Remove the overlap, choose files with a glob, or tell them apart by the column '{FileColumn}'.");
         }
     }
@@ -88,7 +90,7 @@ internal sealed partial class Members(List<Part> parts, IReadOnlyList<string> di
         }
     }
 
-    // Dates and ranges of them, such as 201501-210012 or 2015-01-31, and versions such as v20190429. The value of a partition folder is none.
+    // Dates and their ranges, such as 201501-210012, and versions such as v20190429, but not the values of partition folders.
     [GeneratedRegex(@"(?<![A-Za-z0-9]|=[^/]*)v?[0-9]{4,}(?:[-_T.][0-9]{2,})*(?![A-Za-z0-9])")]
     private static partial Regex Period();
 }

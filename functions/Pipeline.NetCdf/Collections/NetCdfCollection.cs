@@ -50,9 +50,10 @@ internal sealed class NetCdfCollection
     /// <summary>The columns of <c>SELECT *</c>: the dimensions of the largest variable, and the variables that have no others.</summary>
     public IReadOnlyList<CollectionColumn> DefaultColumns { get; }
 
-    /// <summary>The variables that <c>SELECT *</c> lacks, unless a variable was chosen. Coordinates and their bounds are not listed.</summary>
+    /// <summary>The variables that <c>SELECT *</c> lacks, unless a variable was chosen. Coordinates and bounds do not count.</summary>
     public IReadOnlyList<string> LeftOut => _isPinned ? []
-        : [.. Columns.Except(DefaultColumns).Where(column => !column.IsLabel && column.Variable!.Role == VariableRole.Data).Select(c => c.Spelling)];
+        : [.. Columns.Except(DefaultColumns).Where(column => !column.IsLabel && column.Variable!.Role == VariableRole.Data)
+            .Select(c => c.Spelling)];
 
     /// <summary>Whether any file has a column as <see cref="ValueKind.CalendarText"/>.</summary>
     public bool HasCalendarText(CollectionColumn column) => column.IsStored
@@ -103,9 +104,10 @@ internal sealed class NetCdfCollection
     private void EnsureNoFileIsLeftOut(List<Part> parts)
     {
         var columns = DefaultColumns.Select(column => column.Cell.Source).ToHashSet();
-        if (Files.Except(parts.Select(part => part.File)).FirstOrDefault(file => !columns.Contains(file.Main.Name)) is not { } other) return;
+        if (Files.Except(parts.Select(part => part.File)).FirstOrDefault(file => !columns.Contains(file.Main.Name)) is not { } other)
+            return;
         throw new NetCdfException(
-            $"'{other.Main.Name}' in '{other.Name}' has the dimensions ({string.Join(", ", other.Main.Dimensions)}), but '{_main.Spelling}' "
-            + $"has ({string.Join(", ", _main.Dimensions)}), so the files are not one table. Name the variables that you want.");
+            $"'{other.Main.Name}' in '{other.Name}' spans ({string.Join(", ", other.Main.Dimensions)}), but '{_main.Spelling}' "
+            + $"spans ({string.Join(", ", _main.Dimensions)}), so the files are not one table. Name the variables that you want.");
     }
 }

@@ -34,11 +34,27 @@ internal sealed class PartChooser(IReadOnlyList<FileHeader> files, IReadOnlyList
     /// <exception cref="NetCdfException">The dimensions of a variable differ between files.</exception>
     public List<Part> Choose(IEnumerable<CollectionColumn> wanted)
     {
-        var variables = wanted.Where(column => column.Variable is { Role: not VariableRole.Coordinate }).Select(column => column.Variable!);
-        foreach (var variable in variables.Where(variable => !ComesAlong(variable))) AddHolders(variable);
+        var variables = wanted.Select(column => column.Variable).OfType<VariableHeader>()
+            .Where(variable => variable.Role != VariableRole.Coordinate).ToList();
+        var data = variables.Where(variable => variable.Role == VariableRole.Data).Select(variable => variable.Name).ToList();
+        foreach (var variable in variables.Where(variable => !IsHelper(variable, data) && !ComesAlong(variable))) AddHolders(variable);
+        // Where each variable is another's helper, the files overlap in all of them.
+        if (_parts.Count == 0) variables.ForEach(AddHolders);
         foreach (var dimension in dimensions.Where(name => !_parts.Values.Any(part => part.Has(name)))) AddDimension(dimension);
         var parts = files.Where(_parts.ContainsKey).Select(file => _parts[file]).ToList();
         return KeepsCopies ? parts : WithoutCopies(parts);
+    }
+
+    // A variable that lies beside pr in one file, and beside tas in another with the same cells, does not make those two members.
+    private bool IsHelper(VariableHeader variable, List<string> wanted)
+    {
+        var kinds = files.Where(file => file.Variables.ContainsKey(variable.Name) && variable.Dimensions.All(file.Axes.ContainsKey))
+            .GroupBy(file => string.Join('\n', wanted.Where(file.Variables.ContainsKey))).ToList();
+        return kinds.Exists(one => kinds.Exists(other => HasMore(one.First(), other.First()) && HasMore(other.First(), one.First())
+            && other.Any(file => variable.Dimensions.All(name => file.Axes[name].Overlaps(one.First().Axes[name])))));
+
+        bool HasMore(FileHeader file, FileHeader than) =>
+            wanted.Exists(name => file.Variables.ContainsKey(name) && !than.Variables.ContainsKey(name));
     }
 
     // Cell areas or bounds lie in the files of many variables. Those of the chosen files are meant.

@@ -100,7 +100,8 @@ internal sealed class Axis
     public (string Min, string Max)? BoundsOf(long start, int count)
     {
         if (count == 0) return null;
-        if (!HasCoordinates) return (start.ToString(CultureInfo.InvariantCulture), (start + count - 1).ToString(CultureInfo.InvariantCulture));
+        if (!HasCoordinates)
+            return (start.ToString(CultureInfo.InvariantCulture), (start + count - 1).ToString(CultureInfo.InvariantCulture));
         var (min, max) = (long.MaxValue, long.MinValue);
         for (var block = start / _block; block <= (start + count - 1) / _block; block++)
             (min, max) = (Math.Min(min, _least[block]), Math.Max(max, _greatest[block]));

@@ -25,6 +25,7 @@ internal sealed partial class CfTime
         _calendar = calendar;
         _months = MonthsOf(calendar);
         _unit = MicrosecondsOf(units.Groups["unit"].Value.ToLowerInvariant());
+        StartsInYearZero = Number("year") == 0 && (IsMixed || calendar == "julian");
         var zone = (units.Groups["sign"].Value == "-" ? -1 : 1) * ((Number("zoneHour") * 60) + Number("zoneMinute"));
         var seconds = (Number("hour") * 3600) + ((Number("minute") - zone) * 60) + Number("second");
         var day = DayOf((int)Number("year"), (int)Number("month", 1), (int)Number("day", 1));
@@ -41,6 +42,9 @@ internal sealed partial class CfTime
 
     /// <summary>Whether its units count from a time that is no timestamp, as the year 1 of a model does.</summary>
     public bool StartsEarly => _origin < (decimal)DayOf(IsMixed ? 1583 : 1, 1, 1) * TimeSpan.MicrosecondsPerDay;
+
+    /// <summary>Whether its units count from the year 0, which its calendar does not have.</summary>
+    public bool StartsInYearZero { get; }
 
     private bool IsMixed => _calendar is "standard" or "gregorian";
 
@@ -72,7 +76,7 @@ internal sealed partial class CfTime
     public CalendarTime Decode(decimal value)
     {
         var max = DateTime.MaxValue.Ticks / TimeSpan.TicksPerMicrosecond;
-        var microseconds = Math.Abs(value) < max / _unit ? Math.Round(_origin + (value * _unit)) : throw OutOfRange();
+        var microseconds = Math.Abs(value) < max / _unit ? Round(_origin + (value * _unit)) : throw OutOfRange();
         var days = Math.Floor(microseconds / TimeSpan.MicrosecondsPerDay);
         if (days < (_months.Length > 0 ? 0 : EarliestDay) || microseconds > max) throw OutOfRange();
         var (year, month, day) = DateOf((int)days);
@@ -104,6 +108,14 @@ internal sealed partial class CfTime
         "nanosecond" => 0.001m,
         _ => throw new FormatException("its unit has no fixed length"),
     };
+
+    // A double of many days can miss midnight by a microsecond, and would then fall on the day before. cftime rounds so, too.
+    private decimal Round(decimal microseconds)
+    {
+        var nearest = Math.Round(microseconds);
+        var second = Math.Round(microseconds / TimeSpan.MicrosecondsPerSecond) * TimeSpan.MicrosecondsPerSecond;
+        return _unit >= TimeSpan.MicrosecondsPerSecond && Math.Abs(microseconds - second) < 1 ? second : nearest;
+    }
 
     private int DayOf(int year, int month, int day)
     {

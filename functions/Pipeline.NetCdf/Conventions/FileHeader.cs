@@ -79,7 +79,12 @@ internal sealed class FileHeader
         try
         {
             var time = variable is NumericVariable ? dataset.TimeOf(variable) : null;
-            return (time, time is { HasNanoseconds: true } ? $"Rounded '{variable.Name}' to microseconds." : null);
+            return (time, time switch
+            {
+                { HasNanoseconds: true } => $"Rounded '{variable.Name}' to microseconds.",
+                { StartsInYearZero: true } => $"'{variable.Name}' counts from the year 0, which was taken for the leap year before 1.",
+                _ => null,
+            });
         }
         catch (FormatException e)
         {
@@ -97,7 +102,8 @@ internal sealed class FileHeader
             (NumericVariable numbers, _) => NeedsText(numbers, time, axis) ? ValueKind.CalendarText : ValueKind.Timestamp,
             _ => ValueKind.String,
         };
-        Variables[variable.Name] = new(variable.Name, [.. variable.Dimensions.Select(dimension => dimension.Name)], kind, role, variable.Cells)
+        var dimensions = variable.Dimensions.Select(dimension => dimension.Name).ToList();
+        Variables[variable.Name] = new(variable.Name, dimensions, kind, role, variable.Cells)
         {
             Chunk = variable.Chunk,
             Group = variable.Group,

@@ -75,12 +75,14 @@ internal sealed class NetCdf4Reader(Predicate<Exception> isOfStream)
             // A group sees the dimensions of those above it.
             var scope = next.Scope.SetItems(datasets.Where(IsScale).Select(one => KeyValuePair.Create(one.Name, next.Prefix + one.Name)));
             variables.AddRange(datasets.Where(IsVariable).Select(dataset => Open(dataset, next.Prefix, DimensionsOf(dataset))));
-            foreach (var group in children.OfType<IH5Group>()) pending.Enqueue((group, $"{next.Prefix}{group.Name}.", scope, next.Depth + 1));
+            foreach (var group in children.OfType<IH5Group>())
+                pending.Enqueue((group, $"{next.Prefix}{group.Name}.", scope, next.Depth + 1));
 
             List<(string, long)> DimensionsOf(NativeDataset dataset) =>
             [
                 .. DimensionNames(file, dataset).Zip(
-                    dataset.Space.Dimensions, (name, length) => (scope.GetValueOrDefault(name) ?? next.Prefix + name, checked((long)length))),
+                    dataset.Space.Dimensions,
+                        (name, length) => (scope.GetValueOrDefault(name) ?? next.Prefix + name, checked((long)length))),
             ];
         }
 

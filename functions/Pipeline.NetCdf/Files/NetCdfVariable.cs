@@ -41,7 +41,11 @@ internal sealed record CharVariable(string Name, IReadOnlyList<(string Name, lon
     {
         var width = joinsLast ? Dimensions[^1].Length : 1;
         if (width is 0 or > ushort.MaxValue) return new NetCdfVariable(Name, Dimensions);
-        return new TextVariable(Name, joinsLast ? [.. Dimensions.SkipLast(1)] : Dimensions, ReadText) { Group = Group, Attribute = Attribute };
+        return new TextVariable(Name, joinsLast ? [.. Dimensions.SkipLast(1)] : Dimensions, ReadText)
+        {
+            Group = Group,
+            Attribute = Attribute,
+        };
 
         string[] ReadText(Slab slab) =>
             [.. Read(joinsLast ? new Slab([.. slab.Ranges, (0, (int)width)]) : slab).Chunk((int)width).Select(Decode)];

@@ -50,7 +50,8 @@ internal sealed class ArrayBinder
     public static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
 
     private static List<string> NamesIn(JsonObject call) =>
-        [.. call.Objects("children").SelectMany(argument => argument.Everything()).SelectMany(node => node.Texts("column_names").TakeLast(1))];
+        [.. call.Objects("children").SelectMany(argument => argument.Everything())
+            .SelectMany(node => node.Texts("column_names").TakeLast(1))];
 
     private static IEnumerable<JsonObject> ScopesOf(JsonObject node) => node.Ancestors().Where(above => above.Type() == "SELECT_NODE");
 
@@ -69,7 +70,8 @@ internal sealed class ArrayBinder
 
     // An alias does not hide a column within its own expression.
     private static bool IsAlias(JsonObject select, JsonObject column, string name) =>
-        select.Objects("select_list").Any(item => NameScope.Same(item.Text("alias"), name) && item != column && !column.Ancestors().Contains(item));
+        select.Objects("select_list").Any(item => NameScope.Same(item.Text("alias"), name)
+            && item != column && !column.Ancestors().Contains(item));
 
     private void BindUnnamed(ArrayReference reference)
     {
@@ -129,7 +131,8 @@ internal sealed class ArrayBinder
     }
 
     // The variable of a group is written as a path: forecast.tas.
-    private bool TryBind(JsonObject column, List<ArrayReference> arrays, IReadOnlyList<string> names, int first, Predicate<ArrayColumn> takes)
+    private bool TryBind(
+        JsonObject column, List<ArrayReference> arrays, IReadOnlyList<string> names, int first, Predicate<ArrayColumn> takes)
     {
         var written = string.Join('.', names.Skip(first));
         foreach (var array in arrays)
@@ -146,7 +149,8 @@ internal sealed class ArrayBinder
     // Whether a subquery, a CTE or a table function may have a column of a name.
     private bool Mentions(JsonObject source, string name)
     {
-        var ctes = _query.Everything().Where(node => node.ContainsKey("key") && NameScope.Same(node.Text("key"), source.Text("table_name")));
+        var ctes = _query.Everything()
+            .Where(node => node.ContainsKey("key") && NameScope.Same(node.Text("key"), source.Text("table_name")));
         return ctes.Append(source).SelectMany(definition => definition.Everything()).Any(node => NameScope.Same(node.Text("alias"), name)
             || node.Texts("column_name_alias").Concat(node.Texts("aliases")).Concat(node.Texts("column_names").TakeLast(1))
                 .Contains(name, StringComparer.OrdinalIgnoreCase));

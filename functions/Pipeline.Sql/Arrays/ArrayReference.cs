@@ -37,9 +37,12 @@ internal sealed class ArrayReference(JsonObject node, IReadOnlyList<ArrayColumn>
     /// <exception cref="SqlException">The name may mean several.</exception>
     public ArrayColumn? Find(string name)
     {
-        var found = columns.LastOrDefault(column => column.Spelling == name) ?? columns.FirstOrDefault(column => NameScope.Same(column.Name, name));
-        if (found is not null || columns.Where(column => NameScope.Same(column.Spelling, name)).ToList() is not [var one, var other, ..]) return found;
-        throw new SqlException(SqlErrorKind.Binding, $"'{name}' may be the variable '{one.Spelling}' or '{other.Spelling}'. Write it in its case.");
+        var found = columns.LastOrDefault(column => column.Spelling == name)
+            ?? columns.FirstOrDefault(column => NameScope.Same(column.Name, name));
+        if (found is not null || columns.Where(column => NameScope.Same(column.Spelling, name)).ToList() is not [var one, var other, ..])
+            return found;
+        throw new SqlException(
+            SqlErrorKind.Binding, $"'{name}' may be the variable '{one.Spelling}' or '{other.Spelling}'. Write it in its case.");
     }
 
     public void Use(ArrayColumn column)

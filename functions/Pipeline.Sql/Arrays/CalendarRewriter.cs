@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Sql;
 
 /// <summary>
-/// Makes the times of other calendars work as timestamps do. They are strings such as <c>2050-02-30 12:00:00</c>, which sort as their times.
+/// Makes the times of other calendars work as timestamps do. They are strings that sort as times: <c>2050-02-30 12:00:00</c>.
 /// So what they are compared with is written in that form, and functions for their parts become substrings.
 /// </summary>
 internal sealed partial class CalendarRewriter(TreeEditor editor)
@@ -15,7 +15,10 @@ internal sealed partial class CalendarRewriter(TreeEditor editor)
 
     // Where each part stands in the string, from 1.
     private static readonly (string Part, char Specifier, int Start, int Length)[] s_parts =
-        [("year", 'Y', 1, 4), ("month", 'm', 6, 2), ("day", 'd', 9, 2), ("hour", 'H', 12, 2), ("minute", 'M', 15, 2), ("second", 'S', 18, 2)];
+    [
+        ("year", 'Y', 1, 4), ("month", 'm', 6, 2), ("day", 'd', 9, 2),
+        ("hour", 'H', 12, 2), ("minute", 'M', 15, 2), ("second", 'S', 18, 2),
+    ];
 
     private readonly Dictionary<JsonObject, CalendarValue> _times = [];
 
@@ -34,10 +37,12 @@ internal sealed partial class CalendarRewriter(TreeEditor editor)
         for (var known = -1; known < _times.Count + named.Count;)
         {
             known = _times.Count + named.Count;
-            foreach (var node in binder.Indirect.Where(node => !_times.ContainsKey(node) && named.ContainsKey(node.Texts("column_names")[^1])))
+            foreach (var node in binder.Indirect.Where(node => !_times.ContainsKey(node)
+                && named.ContainsKey(node.Texts("column_names")[^1])))
                 _times[node] = new CalendarValue(IsCanonical: false, named[node.Texts("column_names")[^1]]);
             foreach (var node in nodes.Where(node => !_times.ContainsKey(node))) FindTime(node);
-            foreach (var (node, time) in _times.Where(one => one.Key.Text("alias") != "")) named.TryAdd(node.Text("alias"), time.HasOtherDates);
+            foreach (var (node, time) in _times.Where(one => one.Key.Text("alias") != ""))
+                named.TryAdd(node.Text("alias"), time.HasOtherDates);
         }
 
         foreach (var node in nodes) RewriteNode(node);
@@ -53,7 +58,8 @@ internal sealed partial class CalendarRewriter(TreeEditor editor)
 
     private static string? UnitOf(JsonObject argument) => argument.ConstantText()?.ToLowerInvariant().TrimEnd('s');
 
-    private static string Substring(string time, int start, int length) => $"substr({time}, {SqlText.Number(start)}, {SqlText.Number(length)})";
+    private static string Substring(string time, int start, int length) =>
+        $"substr({time}, {SqlText.Number(start)}, {SqlText.Number(length)})";
 
     private static string? PartOf(string? part, string time)
     {
@@ -74,7 +80,8 @@ internal sealed partial class CalendarRewriter(TreeEditor editor)
     {
         var pieces = Specifier().Split(format ?? "").Where(piece => piece.Length > 0).Select(piece => piece switch
         {
-            ['%', var letter] when Array.Find(s_parts, one => one.Specifier == letter) is { Length: > 0 } part => Substring(time, part.Start, part.Length),
+            ['%', var letter] when Array.Find(s_parts, one => one.Specifier == letter) is { Length: > 0 } part =>
+                Substring(time, part.Start, part.Length),
             ['%', ..] => null,
             _ => SqlText.Literal(piece),
         }).ToList();
@@ -98,7 +105,8 @@ internal sealed partial class CalendarRewriter(TreeEditor editor)
             _times[node] = same with { IsCanonical = false };
         else if (function is "date_trunc" or "datetrunc" && arguments is [_, var whole] && _times.TryGetValue(whole, out var truncated))
             _times[node] = truncated with { IsCanonical = true };
-        else if (node.IsExpression("CAST") && _times.GetValueOrDefault(node.Object("child")!) is { HasOtherDates: true } && TypeOf(node) == "DATE")
+        else if (node.IsExpression("CAST") && _times.GetValueOrDefault(node.Object("child")!) is { HasOtherDates: true }
+            && TypeOf(node) == "DATE")
             _times[node] = new CalendarValue(IsCanonical: false, HasOtherDates: true);
     }
 

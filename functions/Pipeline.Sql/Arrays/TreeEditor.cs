@@ -35,5 +35,6 @@ internal sealed class TreeEditor(SqlParser parser, string sql, JsonObject query)
     public async Task<string> ToSqlAsync(CancellationToken ct) => _isChanged ? await parser.PrintAsync(query, ct) : sql;
 
     private static bool IsUnnamedResult(JsonObject node) => node.Parent is JsonArray { Parent: JsonObject select } list
-        && ReferenceEquals(select["select_list"], list) && node.Text("alias") is "" && !node.Everything().Any(part => part.IsExpression("STAR"));
+        && ReferenceEquals(select["select_list"], list) && node.Text("alias") is ""
+            && !node.Everything().Any(part => part.IsExpression("STAR"));
 }

@@ -37,7 +37,8 @@ internal static class TiffImage
             orientation = turn is >= 1 and <= 8 ? (SKEncodedOrigin)turn : SKEncodedOrigin.TopLeft;
             if (bits == 16 && !IsPlain(tiff))
                 throw new InvalidDataException("is a 16-bit TIFF that is neither grey nor interleaved RGB. Save it as PNG.");
-            var raster = bits is 8 or 16 && IsPlain(tiff) ? ReadSamples(tiff, width, height, bits / 8, maxValue) : Render(tiff, width, height);
+            var raster = bits is 8 or 16 && IsPlain(tiff) ? ReadSamples(tiff, width, height, bits / 8, maxValue)
+                : Render(tiff, width, height);
             return new RgbaImage(MemoryMarshal.AsBytes(raster.AsSpan()), width, height);
         }
         // The library meets some corrupt files with exceptions of any type.

@@ -79,6 +79,8 @@ internal sealed class ScoringSession : IDisposable
     /// <param name="cancellationToken">Cancels the work.</param>
     public async Task PredictAsync(string file, Action reset, Action<ScoredBatch> add, CancellationToken cancellationToken)
     {
+        if (_model.Document.Data.Image is not null)
+            LargeArrays.MakeRoom();
         File.Copy(file, _rows, overwrite: true);
         if (!_isSetUp)
         {

@@ -33,7 +33,12 @@ internal static class LargeArrays
     /// <summary>Frees the native heap too, before a large network's work of another kind.</summary>
     public static void MakeRoom(Network network)
     {
-        if (!network.IsLarge) return;
+        if (network.IsLarge) MakeRoom();
+    }
+
+    /// <summary>The same before photos are decoded, each of which may unfold to 100 MB.</summary>
+    public static void MakeRoom()
+    {
         Collect();
         NativeHeap.Trim();
     }

@@ -12,14 +12,17 @@ public sealed class NetCdfFolderTests : IDisposable
     private static readonly (string Sql, string Expected)[] s_results =
     [
         ("select sum(pr)::int, (select count(*) from (from 'lake:helper')) from 'lake:helper'", "[4,12]"),
+        ("select count(*), count(pr + tas + vectors) from (from 'lake:helper')", "[12,12]"),
         ("select count(*), count(pr), count(tas), count(pr + tas) from 'lake:longer'", "[10,6,8,4]"),
         ("select sum(pr)::int, (select sum(tas)::int from 'lake:grids') from 'lake:grids'", "[4,4]"),
         ("select count(pr), count(distinct file) from 'lake:twice'", "[8,2]"),
         ("select count(*) from 'lake:models' where time = date '2050-02-30' and file = 'a.nc'", "[2]"),
-        ("with days as (select time as t, tas from 'lake:models') select count(tas), max(month(t)) from days where t = '2050-3-1'", "[4,3]"),
+        ("with days as (select time as t, tas from 'lake:models') select count(tas), max(month(t)) from days where t = '2050-3-1'",
+            "[4,3]"),
         ("select count(distinct time::date), count(distinct strftime(time, '%Y-%m')) from 'lake:models/a.nc'", "[360,12]"),
         ("select count(tas) from 'lake:models/a.nc' where date_trunc('month', time) = make_date(2050, 2, 1)", "[60]"),
         ("select year(time) // 100 as year, count(tas) from 'lake:models/a.nc' group by year", "[20,720]"),
+        ("select max(time)::varchar from 'lake:round'", "2749-07-16 22:00:00"),
         ("select sum(tas)::int from 'lake:late'", "[4]"),
         ("select sum(precip)::int, sum(\"PRECIP\")::int from 'lake:cases'", "[2,11]"),
         ("select sum(forecast.tas)::int, (select sum(tas)::int from 'lake:groups.nc') from 'lake:groups.nc'", "[12,4]"),
@@ -48,7 +51,8 @@ public sealed class NetCdfFolderTests : IDisposable
     public async Task Aggregates_OverRandomCollections_EqualThoseOfXarray()
     {
         await PythonScript.RunAsync("Simulation/folders.py", Folder, $"{TestTier.Seed(1)}", $"{TestTier.Count(gate: 16, inLongRun: 150)}");
-        var cases = JsonSerializer.Deserialize<Case[]>(await File.ReadAllTextAsync(_sample.Folder["queries.json"]), JsonSerializerOptions.Web)!;
+        var cases = JsonSerializer.Deserialize<Case[]>(
+            await File.ReadAllTextAsync(_sample.Folder["queries.json"]), JsonSerializerOptions.Web)!;
         await using var app = await StartAsync();
 
         Assert.Contains(cases, one => one.Rows.Length > 1);
@@ -76,13 +80,16 @@ public sealed class NetCdfFolderTests : IDisposable
             Assert.True(actual.Contains(expected, StringComparison.Ordinal), $"{sql}: {actual}");
         }
 
-        Assert.Contains("The column 'file' tells them apart", await WarningsAsync("select avg(tas) from 'lake:models'"), StringComparison.Ordinal);
-        Assert.Contains("'pr' repeat along 'three'", await WarningsAsync("select sum(pr), sum(vectors) from 'lake:helper'"), StringComparison.Ordinal);
+        Assert.Contains(
+            "The column 'file' tells them apart", await WarningsAsync("select avg(tas) from 'lake:models'"), StringComparison.Ordinal);
+        Assert.Contains(
+            "'pr' repeat along 'three'", await WarningsAsync("select sum(pr), sum(vectors) from 'lake:helper'"), StringComparison.Ordinal);
         Assert.Contains(
             """["tas","DOUBLE","YES",null,null,null,"time, lat","K",null,"Heat"]""", $"{await AskAsync(app, "describe 'lake:noon'")}",
             StringComparison.Ordinal);
 
-        async Task<string> WarningsAsync(string sql) => string.Join(' ', (await AskAsync(app, sql)).GetProperty("warnings").EnumerateArray());
+        async Task<string> WarningsAsync(string sql) =>
+            string.Join(' ', (await AskAsync(app, sql)).GetProperty("warnings").EnumerateArray());
     }
 
     [SkippableFact]

@@ -115,9 +115,11 @@ def awkward(folder: Path) -> None:
         "unpaired/tas_a": grid("tas", [0]),
         "models/a": grid("tas", range(360), calendar="360_day"),
         "models/b": grid("tas", range(365), calendar="noleap"),
+        "round/a": grid("tas", [255331.91666666666], calendar="noleap"),
         "late/a": grid("tas", [0, 1e12]),
         "cases/a": grid("precip", [0]).assign(PRECIP=("lat", [5, 6])),
-        "helper/a": grid("pr", [0, 1]).assign(vectors=(("time", "lat", "three"), np.ones((2, 2, 3)))),
+        "helper/pr": grid("pr", [0, 1]).assign(vectors=(("time", "lat", "three"), np.ones((2, 2, 3)))),
+        "helper/tas": grid("tas", [0, 1]).assign(vectors=(("time", "lat", "three"), np.ones((2, 2, 3)))),
     }
     for name, data in files.items():
         (folder / name).parent.mkdir(exist_ok=True)

@@ -65,14 +65,16 @@ public sealed class PhotoCommandTests : IDisposable
         Assert.Contains(
             "There is no prediction for 1 image that cannot be read. 'train/up/cut.jpg' is a corrupt JPEG.",
             (await RunAsync("predict signs signs/")).Error, StringComparison.Ordinal);
-        Assert.Contains(",0.jpg,", (await RunAsync("predict signs signs/train/up/0.jpg --drop-inputs --output csv")).Out, StringComparison.Ordinal);
+        Assert.Contains(
+            ",0.jpg,", (await RunAsync("predict signs signs/train/up/0.jpg --drop-inputs --output csv")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Train_WithLabelsInATable_LearnsFromThePhotos_AlsoAfterAQuery()
     {
         var photos = Directory.GetFiles(_sample.Folder["signs", "val"], "*.jpg", SearchOption.AllDirectories);
-        var rows = photos.Skip(1).Select(photo => $"{Path.GetRelativePath(_sample.Folder["signs"], photo)},{Directory.GetParent(photo)!.Name}");
+        var rows = photos.Skip(1)
+            .Select(photo => $"{Path.GetRelativePath(_sample.Folder["signs"], photo)},{Directory.GetParent(photo)!.Name}");
         await File.WriteAllLinesAsync(_sample.Folder["signs", "val", "labels.csv"], ["photo,direction", "gone.jpg,up", .. rows]);
 
         var first = await RunAsync("train signs/val --label direction --epochs 1");

@@ -51,7 +51,8 @@ public sealed class FileAccountTests : IDisposable
 
         Assert.All([ofPhotos, ofOthers], count => Assert.InRange(count, 5, int.MaxValue));
 
-        static bool Covers(string named, string path) => named.EndsWith('/') ? path.StartsWith(named, StringComparison.Ordinal) : named == path;
+        static bool Covers(string named, string path) =>
+            named.EndsWith('/') ? path.StartsWith(named, StringComparison.Ordinal) : named == path;
     }
 
     [Theory]
@@ -94,7 +95,8 @@ public sealed class FileAccountTests : IDisposable
         return [.. (await Parquet.Serialization.ParquetSerializer.DeserializeUntypedAsync(file)).Data];
     }
 
-    private async Task<string> LabelsOfAsync(string source) => string.Join(", ", (await RowsOfAsync(LocalDataset.Read(source, _folder.Path)))
+    private async Task<string> LabelsOfAsync(string source) =>
+        string.Join(", ", (await RowsOfAsync(LocalDataset.Read(source, _folder.Path)))
         .Select(row => $"{row.GetValueOrDefault("file")}={row.GetValueOrDefault("label")}"));
 
     private string RelativePath(string folder, string full) => LocalDataset.DataFile.PathOf(_folder[folder], full);
@@ -126,7 +128,8 @@ public sealed class FileAccountTests : IDisposable
     {
         using var bitmap = new SKBitmap(9, 9);
         bitmap.Erase(SKColors.Teal);
-        var photo = bitmap.Encode(path.EndsWith(".png", StringComparison.Ordinal) ? SKEncodedImageFormat.Png : SKEncodedImageFormat.Jpeg, 90);
+        var photo = bitmap.Encode(
+            path.EndsWith(".png", StringComparison.Ordinal) ? SKEncodedImageFormat.Png : SKEncodedImageFormat.Jpeg, 90);
         var bytes = PhotoFiles.IsReadable(path) ? photo.ToArray() : "a\nb\n"u8.ToArray();
         if (path.Contains(".cut.")) bytes = bytes[..^24];
         var full = _folder[path.Split('/')];

@@ -1,7 +1,11 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Commands;
 using Pipeline.Embedded.Cli;
 using Pipeline.Embedded.Cli.Programs;
+using Pipeline.Storage;
+using Pipeline.Tests.Architecture;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Commands;
@@ -10,12 +14,14 @@ namespace Pipeline.Tests.Commands;
 public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDisposable
 {
     private readonly CommandBed _bed;
+    private readonly IObjectStore _store;
     private readonly TemporaryFolder _outside = new();
 
     public StagedFilesTests(CommandApp app)
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         _bed = new CommandBed(app.App);
+        _store = app.App.Host.Services.GetRequiredService<IObjectStore>();
     }
 
     public void Dispose()
@@ -117,6 +123,20 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Equal(exitCode, run.ExitCode);
         Assert.Equal(["0", "1"], Directory.GetFiles(_bed["out"]).Select(Path.GetFileName).Order());
         Assert.Equal(("done", "why"), (_bed.Read("all/out/1"), _bed.Read("all/failed-task-2/tool.log")));
+    }
+
+    [SkippableFact]
+    public async Task Model_OfImages_GetsThePreprocessingOfAnImport()
+    {
+        File.Copy(Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Training", "Imported", "convolution.onnx"), _bed["a.onnx"]);
+        string[] options = ["--resize", "9", "--mean", "imagenet", "--std", "0.2,0.3,0.4", "--classes", "a,b,c"];
+
+        await _bed.RunAsync(["exec", "--onnx", "m.onnx", "--into", "photos", .. options, "--", "cp", "a.onnx", "m.onnx"]);
+
+        var data = JsonNode.Parse(await _store.ReadAllAsync("models", "photos/1/model.json", default))!["data"]!;
+        Assert.Equal(
+            """{"exif":true,"resize":9,"mean":[0.485,0.456,0.406],"std":[0.2,0.3,0.4]}""", data["image"]!["preprocessing"]!.ToJsonString());
+        Assert.Equal("""["a","b","c"]""", data["label"]!["classes"]!.ToJsonString());
     }
 
     [SkippableFact]

@@ -138,7 +138,12 @@ public class UserFieldTests
             file[random.Next(file.Length)] = (byte)random.Next(256);
             var thrown = Record.Exception(() => FileField.Parse(file, new()).Normalize());
             Assert.True(thrown is null or FormatException, $"File {i}: {thrown}");
-            thrown = Record.Exception(() => new NetCdfTable(new MemoryStream(file), null, new ReadReport()).Describe());
+            thrown = Record.Exception(() =>
+            {
+                var location = new FileLocation("a.nc", "", file.Length, "a.nc");
+                var (cells, layout) = NetCdfTable.SelectAll(location, null, _ => NetCdfTable.Open(new MemoryStream(file)));
+                NetCdfTable.Describe(layout, cells);
+            });
             Assert.True(thrown is null or FormatException, $"File {i} as a table: {thrown}");
         }
     }

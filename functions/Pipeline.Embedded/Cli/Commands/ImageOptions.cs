@@ -43,7 +43,8 @@ internal sealed class ImageOptions
         if (photos.Rows.Any(row => row.Photo is null)) Require(data, PhotoTable.File);
         if (photos.IndexOf((string)data["label"]!) is not { } label) return rows;
         // A condition on the label may leave a class out on purpose.
-        if (!SqlTokens.Mentions((string?)data["where"] ?? "", photos.Columns[label].Name)) EnsureNoClassIsLost(training, label, local, context);
+        if (!SqlTokens.Mentions((string?)data["where"] ?? "", photos.Columns[label].Name))
+            EnsureNoClassIsLost(training, label, local, context);
         var withoutLabel = photos.Rows.Where(row => row.Values[label] is null).ToList();
         if (withoutLabel.Count > 0) Require(data, photos.Columns[label].Name);
         var skipped = withoutLabel.Select(row => row.Photo?.Path).OfType<string>().Select(path => FileAccount.Skip(
@@ -54,7 +55,8 @@ internal sealed class ImageOptions
     /// <summary>Has a network learn from the photos of a table that was made of a folder, and not from their names.</summary>
     public async Task DetectAsync(JsonObject data, string? model, ParseResult parsed, PipelineClient client, CliContext context)
     {
-        if (data["image"] is not null || data["features"] is not null || data["exclude"] is not null || Algorithms.All.Contains(model)) return;
+        if (data["image"] is not null || data["features"] is not null || data["exclude"] is not null || Algorithms.All.Contains(model))
+            return;
         try
         {
             var columns = (await client.GetDatasetAsync((string)data["dataset"]!, context.Interrupted)).Columns ?? [];

@@ -192,7 +192,8 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     private static LocalDataset Select(string shown, LocalListing all)
     {
         var tables = all.Files.FindAll(file => !file.IsHidden
-            && (IsData(file.FullPath) || (file.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{file.Path}"))));
+            && (IsData(file.FullPath)
+                || (file.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{file.Path}"))));
         if (PhotoFolder.TryRead(shown, all, tables) is { } photos) return photos;
         // A Delta table comes with its log, which tells which files count.
         List<DataFile> files = [.. tables, .. all.Files.Where(file => file.IsLog && !Path.GetFileName(file.Path).StartsWith('.'))];

@@ -24,7 +24,8 @@ internal sealed record LocalListing(List<DataFile> Files, List<FileIssue> Unread
             foreach (var entry in next.Folder.EnumerateFileSystemInfos())
             {
                 if (WhyUnread(entry, next.Depth) is { } reason)
-                    listing.Unread.Add(FileAccount.Skip(DataFile.PathOf(root, entry.FullName) + (entry is DirectoryInfo ? "/" : ""), reason));
+                    listing.Unread.Add(
+                        FileAccount.Skip(DataFile.PathOf(root, entry.FullName) + (entry is DirectoryInfo ? "/" : ""), reason));
                 else if (entry is DirectoryInfo inner) pending.Push((inner, next.Depth + 1));
                 else listing.Files.Add(DataFile.Of(root, entry.FullName));
             }

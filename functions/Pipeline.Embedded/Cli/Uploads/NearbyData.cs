@@ -41,7 +41,8 @@ internal static class NearbyData
             var dataset = listed.GetValueOrDefault(name);
             if (spec.LocalTables.FirstOrDefault(table => table.Dataset == name).Local is { } files)
             {
-                await (NetCdfSync.Takes(files, spec.Text) ? new NetCdfSync(context, client, name, files).SyncAsync(dataset, spec.Text.Variable)
+                await (NetCdfSync.Takes(files, spec.Text)
+                    ? new NetCdfSync(context, client, name, files).SyncAsync(dataset, spec.Text.Variable)
                     : new DatasetSync(context, client, name, files, spec.Text).SyncCopyAsync(dataset));
             }
             else if (LocalDataset.Find(name, spec.Folder, context.Environment.WorkingFolder) is { } folder)

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Security.Cryptography;
 using Pipeline.Jobs;
 using Pipeline.NetCdf;
@@ -24,7 +23,7 @@ internal sealed class NetCdfSync(CliContext context, PipelineClient client, stri
         if (local.Files.Count < 2 || !AreNetCdf(local) || text.Variable is not null) return;
         if (local.Files.Select(MainVariableOf).OfType<string>().Distinct().ToList() is not [var one, var other, ..]) return;
         throw new CliException(CliFault.InvalidInput(
-            $"The files of {local.Source} have different variables, such as '{one}' and '{other}', which their rows would not have together.",
+            $"The files of {local.Source} have different variables, such as '{one}' and '{other}', so their rows must be joined.",
             $"A query joins them: CREATE TABLE t AS FROM '{local.Source}'."));
     }
 
@@ -48,7 +47,8 @@ internal sealed class NetCdfSync(CliContext context, PipelineClient client, stri
         // An upload that is cut short leaves files that no receipt describes.
         _receipts.Delete(name, "");
         await new DatasetUploader(client).UploadFileAsync(local with { Files = changed }, name, context);
-        var uploaded = files.Zip(checksums).ToDictionary(file => Fingerprint.Of(file.First.Path), file => new FileReceipt(file.Second, null));
+        var uploaded = files.Zip(checksums)
+            .ToDictionary(file => Fingerprint.Of(file.First.Path), file => new FileReceipt(file.Second, null));
         _receipts.Save(name, "", new UploadReceipt(uploaded, NetCdfCopy.FileName, null));
     }
 
@@ -74,7 +74,8 @@ internal sealed class NetCdfSync(CliContext context, PipelineClient client, stri
         if (!Packed.Is(path, out var inner)) return file with { Path = path };
         try
         {
-            await using var packed = new GZipStream(PortableFile.OpenRead(file.FullPath), CompressionMode.Decompress);
+            await using var content = PortableFile.OpenRead(file.FullPath);
+            await using var packed = Decompression.Gzip(content);
             await using var unpacked = File.Create(scratch);
             await packed.CopyToAsync(unpacked, context.Interrupted);
             return new DataFile(scratch, inner, unpacked.Length);

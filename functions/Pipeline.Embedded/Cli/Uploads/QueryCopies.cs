@@ -93,7 +93,8 @@ internal static class QueryCopies
     {
         try
         {
-            if (copy.StartsWith(NetCdfCopy.Prefix, StringComparison.Ordinal) || (await client.ListDatasetsAsync(ct)).Any(one => one.Name == copy))
+            if (copy.StartsWith(NetCdfCopy.Prefix, StringComparison.Ordinal)
+                || (await client.ListDatasetsAsync(ct)).Any(one => one.Name == copy))
                 await client.DeleteDatasetAsync(copy, null, ct);
         }
         catch (CliException e) when (e.Fault.Status == 404)

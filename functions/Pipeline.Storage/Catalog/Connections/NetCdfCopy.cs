@@ -21,7 +21,8 @@ internal sealed record NetCdfCopy(IReadOnlyList<string> Files, string? Variable)
         if (!name.StartsWith(Prefix, StringComparison.Ordinal) || await ReadAsync(store, name, ct) is not { Files.Count: > 0 } copy)
             return null;
         var wanted = copy.Files.Select(path => $"{name}/{path}").ToHashSet();
-        var files = await store.ListSortedAsync(DatasetFolders.Container, $"{name}/", ct).Where(file => wanted.Contains(file.Path)).ToListAsync(ct);
+        var files = await store.ListSortedAsync(DatasetFolders.Container, $"{name}/", ct)
+            .Where(file => wanted.Contains(file.Path)).ToListAsync(ct);
         return files.Count < wanted.Count || !files.TrueForAll(file => FileFormat.Of(file.Path) == FileFormat.NetCdf) ? null
             : await NetCdfFiles.DescribeAsync(store, name, files, TextOptions.None with { Variable = copy.Variable }, ct);
     }

@@ -12,7 +12,8 @@ internal sealed class NetCdfDataset(string name, IReadOnlyList<ObjectInfo> files
 
     /// <summary>The columns of <c>SELECT *</c>, without rows.</summary>
     public DatasetSnapshot WithoutRows() =>
-        new(name, null, [.. collection.DefaultColumns.Select(column => new DatasetColumn(column.Name, column.Cell.Kind.ToSql(), true))], [], [])
+        new(name, null,
+            [.. collection.DefaultColumns.Select(column => new DatasetColumn(column.Name, column.Cell.Kind.ToSql(), true))], [], [])
         {
             NetCdf = this,
         };
@@ -30,7 +31,8 @@ internal sealed class NetCdfDataset(string name, IReadOnlyList<ObjectInfo> files
         List<string> warnings = [.. omissions, .. cells.Warnings, .. sums.Select(cells.DescribeRepeats).OfType<string>().Distinct()];
         // Partition folders tell members apart, too.
         if (cells.MemberWarning is { } members && partitionColumns.Count == 0) warnings.Insert(0, members);
-        var shown = (files is [var only] ? ReadWarnings.ForFile(Path.GetFileName(only.Path), warnings) : ReadWarnings.Join(null, warnings)) ?? [];
+        var shown = (files is [var only] ? ReadWarnings.ForFile(Path.GetFileName(only.Path), warnings)
+            : ReadWarnings.Join(null, warnings)) ?? [];
         var tiles = cells.Tiles.ToLookup(tile => tile.Sources[0].File.Path);
         var planned = files.Zip(partitions).Where(file => tiles.Contains(file.First.Path)).Select(file =>
             Describe(file.First, file.Second, new CellLayout(cells.Dimensions, cells.Columns, [.. tiles[file.First.Path]], shown), cells));

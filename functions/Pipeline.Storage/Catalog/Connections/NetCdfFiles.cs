@@ -37,7 +37,8 @@ internal static class NetCdfFiles
     {
         RejectTypes(name, options);
         var (partitionColumns, partitions) = PartitionColumns.Read(name, files);
-        var planned = await Concurrent.SelectAsync([.. files.Zip(partitions)], file => Task.FromResult(Describe(file.First, file.Second)), ct);
+        var planned = await Concurrent.SelectAsync(
+            [.. files.Zip(partitions)], file => Task.FromResult(Describe(file.First, file.Second)), ct);
         return DatasetSnapshot.OfFiles(name, planned, partitionColumns);
 
         DatasetFile Describe(ObjectInfo file, IReadOnlyList<string?> partition)
@@ -63,7 +64,8 @@ internal static class NetCdfFiles
         try
         {
             await NetCdfTable.WriteAsync(
-                layout with { Columns = [.. columns] }, slice.RowGroups.Order().Select(slab => slabs[slab]), Opener(store, DataRequestBytes), target, ct);
+                layout with { Columns = [.. columns] }, slice.RowGroups.Order().Select(slab => slabs[slab]),
+                    Opener(store, DataRequestBytes), target, ct);
         }
         catch (NetCdfException e)
         {

@@ -27,7 +27,8 @@ internal static class NetCdfTable
 
     /// <summary>The cells of one file's largest variable, or of the one that is named.</summary>
     /// <exception cref="FormatException">The file is corrupt, or has no such variable.</exception>
-    public static (CellSelection Cells, CellLayout Layout) SelectAll(FileLocation file, string? variable, Func<FileLocation, NetCdfFile> open)
+    public static (CellSelection Cells, CellLayout Layout) SelectAll(
+        FileLocation file, string? variable, Func<FileLocation, NetCdfFile> open)
     {
         using var opened = open(file);
         var collection = new NetCdfCollection([new FileHeader(file, opened)], variable, open);
@@ -40,11 +41,13 @@ internal static class NetCdfTable
     /// <param name="collection">The files.</param>
     /// <param name="leftOut">The variables that could be read.</param>
     /// <param name="advise">Says how to read one of those.</param>
-    public static IEnumerable<string> DescribeOmissions(NetCdfCollection collection, IReadOnlyList<string> leftOut, Func<string, string> advise)
+    public static IEnumerable<string> DescribeOmissions(
+        NetCdfCollection collection, IReadOnlyList<string> leftOut, Func<string, string> advise)
     {
         if (collection.Files.SelectMany(file => file.Unsupported).Distinct().ToList() is { Count: > 0 } unsupported)
             yield return $"Left out {NetCdfException.Quote(unsupported)}, whose type is not supported.";
-        if (leftOut.Count > 0) yield return $"Left out {NetCdfException.Quote(leftOut)}, with other dimensions or in groups. {advise(leftOut[0])}";
+        if (leftOut.Count > 0)
+            yield return $"Left out {NetCdfException.Quote(leftOut)}, with other dimensions or in groups. {advise(leftOut[0])}";
     }
 
     /// <summary>Converts a whole local file.</summary>
@@ -81,7 +84,8 @@ internal static class NetCdfTable
     /// <summary>Writes some slabs of a layout's columns.</summary>
     /// <exception cref="NetCdfException">A file is corrupt.</exception>
     public static async Task WriteAsync(
-        CellLayout layout, IEnumerable<(Tile Tile, Slab Slab)> slabs, Func<FileLocation, NetCdfFile> open, string target, CancellationToken ct)
+        CellLayout layout, IEnumerable<(Tile Tile, Slab Slab)> slabs, Func<FileLocation, NetCdfFile> open,
+            string target, CancellationToken ct)
     {
         var fields = layout.Columns.Select(FieldOf).ToList();
         using (var reader = new CellReader(layout.Dimensions, open))
@@ -94,7 +98,8 @@ internal static class NetCdfTable
             {
                 ct.ThrowIfCancellationRequested();
                 using var group = writer.CreateRowGroup();
-                foreach (var (column, field) in layout.Columns.Zip(fields)) await WriteAsync(group, field, reader.Read(column, tile, slab), ct);
+                foreach (var (column, field) in layout.Columns.Zip(fields))
+                    await WriteAsync(group, field, reader.Read(column, tile, slab), ct);
                 group.CompleteValidate();
             }
         }

@@ -102,7 +102,8 @@ internal sealed record LabelTable(DataFile File, IReadOnlyList<ColumnSchema> Col
 
     private static void EnsureDisjoint(IReadOnlyList<LabelTable> tables)
     {
-        var byPhoto = tables.SelectMany(table => table.Rows.Select(row => row.Photo).OfType<DataFile>().Distinct(), (table, photo) => (table, photo))
+        var byPhoto = tables
+            .SelectMany(table => table.Rows.Select(row => row.Photo).OfType<DataFile>().Distinct(), (table, photo) => (table, photo))
             .GroupBy(one => one.photo.Path, one => one.table.File.Path);
         if (byPhoto.FirstOrDefault(files => files.Count() > 1) is not { } twice) return;
         throw new CliException(CliFault.InvalidInput(

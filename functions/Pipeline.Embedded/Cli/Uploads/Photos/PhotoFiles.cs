@@ -18,7 +18,7 @@ internal static class PhotoFiles
 
     public static bool IsReadable(string path) => Has(s_readable, path);
 
-    /// <summary>The photos of any format. Cameras start names with '_', so only a dot hides one, or the folder of a Mac's archive.</summary>
+    /// <summary>The photos of any format. Cameras start names with '_', so only a dot or __MACOSX hides one.</summary>
     public static List<DataFile> Among(IEnumerable<DataFile> files) =>
     [
         .. files.Where(file => IsReadable(file.Path) || Has(s_convertible, file.Path))

@@ -16,6 +16,9 @@ internal static class PhotoPacker
     // A task of a network scores at least one row group.
     private const int GroupRows = 200;
 
+    // The garbage collector lets hundreds of megabytes of such large arrays pile up.
+    private const long BytesPerCollection = 32 << 20;
+
     private delegate Task ColumnWriter(ParquetRowGroupWriter group, IEnumerable<object?> values);
 
     /// <summary>The type as which a column of labels is read, so that it can be written here.</summary>
@@ -50,7 +53,7 @@ internal static class PhotoPacker
         await using var writer = await ParquetWriter.CreateAsync(
             new global::Parquet.Schema.ParquetSchema(columns.Select(column => column.Field).Prepend(image)), content,
             new ParquetOptions { CompressionMethod = CompressionMethod.None });
-        var (rows, images) = (new List<PhotoRow>(), new List<byte[]?>());
+        var (rows, images, collectedAt) = (new List<PhotoRow>(), new List<byte[]?>(), 0L);
         foreach (var row in table.Rows)
         {
             var bytes = row.Photo is null ? null : await PortableFile.ReadAllBytesAsync(row.Photo.FullPath);
@@ -73,6 +76,9 @@ internal static class PhotoPacker
             group.CompleteValidate();
             rows.Clear();
             images.Clear();
+            if (content.Position - collectedAt < BytesPerCollection) return;
+            collectedAt = content.Position;
+            GC.Collect();
         }
     }
 

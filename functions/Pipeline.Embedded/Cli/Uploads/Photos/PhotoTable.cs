@@ -35,7 +35,8 @@ internal sealed record PhotoTable(IReadOnlyList<ColumnSchema> Columns, IReadOnly
         string[] names = hasSplits ? [Label, File, Split] : [Label, File];
         var isReadable = photos.ToLookup(photo => PhotoFiles.IsReadable(photo.Path));
         return new PhotoTable(
-            Array.ConvertAll(names, name => new ColumnSchema(name, "VARCHAR")), [.. isReadable[true].Select(photo => RowOf(photo, photo.Path))])
+            Array.ConvertAll(names, name => new ColumnSchema(name, "VARCHAR")),
+                [.. isReadable[true].Select(photo => RowOf(photo, photo.Path))])
         {
             LeftOut = [.. isReadable[false].Select(photo => photo.Path).Concat(links).Select(path => RowOf(null, path))],
         };
