@@ -130,6 +130,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         {
             var dataset = await datasets.OpenAsync(name, cancellationToken);
             var table = dataset.Table(SampleSource.Table);
+            if (dataset.Files is [{ Object.ETag: var version }, ..] && RowFileVersion.Is(version))
+                warnings?.AddRange(RowFileVersion.Parse(version).Cells?.Warnings ?? []);
             // The training dataset decides the features; a validation dataset must have the same.
             if (warnings is not null)
                 spec = spec with { Data = await new FeaturePlanner(sources, table, faults, warnings).PlanAsync(spec, cancellationToken) };

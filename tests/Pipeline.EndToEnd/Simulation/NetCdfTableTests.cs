@@ -52,6 +52,23 @@ public sealed class NetCdfTableTests : IDisposable
             $$"""{ "kind": "batch", "name": "cells", "query": "{{query}}", "options": { "taskSize": "8MB" } }""";
     }
 
+    [SkippableFact]
+    public async Task Variables_InFilesOfTheirOwn_MeetSlabBySlab_InSeveralTasks()
+    {
+        const string Job = """
+            { "kind": "batch", "name": "pair", "options": { "taskSize": "4MB" },
+              "query": "select count(*), count(*) filter (a = -b and a = (day - 1) * 200000 + y * 500 + x) from 'lake:*.nc'" }
+            """;
+        await PythonScript.RunAsync("Simulation/tables.py", "pair", Folder);
+        await using var app = await RunningApp.StartAsync(
+            settings: new Dictionary<string, string?> { ["PipelineConnections:lake:directory"] = Folder });
+
+        using var plan = await app.PostAsync(Job, "api/jobs/plan");
+
+        Assert.InRange(Assert.Single((await plan.Content.ReadFromJsonAsync<JobPlan>())!.Tables).RowGroups, 4, 16);
+        Assert.Equal("[1600000,1600000]", (await app.RunAsync(Job)).Rows[0].ToString());
+    }
+
     [SkippableTheory]
     [InlineData("", "flagged", 4_800_000)]
     [LongData("with (duplicates = 'reject')", "not loaded", 3_200_000)]

@@ -75,6 +75,16 @@ def series(folder: Path) -> None:
         data.to_netcdf(folder / f"{year}.nc", **options)
 
 
+def pair(folder: Path) -> None:
+    """Two variables of several slabs in files of their own, with different chunks and cuts."""
+    cells: np.ndarray = np.arange(8 * 400 * 500, dtype="f4").reshape(8, 400, 500)
+    time = pd.date_range("2020-01-01", periods=8)
+    data = xr.Dataset({"a": (("time", "y", "x"), cells), "b": (("time", "x", "y"), -cells.transpose(0, 2, 1))}, {"time": time})
+    data[["a"]].to_netcdf(folder / "a.nc", encoding={"a": {"zlib": True, "chunksizes": (2, 150, 500)}})
+    for name, days in ("b_2020-01-01", slice(3)), ("b_2020-01-04", slice(3, None)):
+        data[["b"]].isel(time=days).to_netcdf(folder / f"{name}.nc", format="NETCDF3_64BIT")
+
+
 def check(folder: Path) -> None:
     for path in folder.glob("*.nc"):
         with xr.open_dataset(path) as data:
@@ -106,5 +116,5 @@ def ensemble(folder: Path) -> None:
 
 if __name__ == "__main__":
     warnings.simplefilter("ignore")
-    actions: dict[str, Any] = {"write": write, "series": series, "check": check, "ensemble": ensemble}
+    actions: dict[str, Any] = {"write": write, "series": series, "pair": pair, "check": check, "ensemble": ensemble}
     actions[sys.argv[1]](Path(sys.argv[2]), *sys.argv[3:])

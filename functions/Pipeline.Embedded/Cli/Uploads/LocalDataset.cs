@@ -86,10 +86,10 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         if (visible.FindAll(file => DatasetFolders.IsFileByName(file.Path)) is { Count: > 0 } named)
             return new LocalDataset(path, named) { Account = all.Account(named, WhyNoTable) };
         if (AsLines(path, all, file => LogName().IsMatch(file.Path)) is { Files.Count: > 0 } logs) return logs;
-        var others = visible.ConvertAll(file => file.Path);
+        var others = visible.Select(file => file.Path).Concat(all.Links).ToList();
         throw new CliException(CliFault.InvalidInput(
             $"There is no table file ({TableFile.Formats}) in {path}{(others.Count > 0 ? $", only {Named(others)}" : "")}.",
-            others.Select(ConversionAdvice).Max()
+            others.Select(ConversionAdvice).Max() ?? all.Links.Select(_ => LocalListing.IsLink).FirstOrDefault()
             ?? "Save the data in one of these formats, or read it as text with --lines. Folders named key=value become columns."));
     }
 

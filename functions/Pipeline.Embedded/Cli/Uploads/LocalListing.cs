@@ -14,6 +14,9 @@ internal sealed record LocalListing(List<DataFile> Files, List<FileIssue> Unread
     // Nobody nests partitions deeper; it bounds what a folder that was named by mistake costs.
     private const int MaxDepth = 16;
 
+    /// <summary>The paths of the links to folders.</summary>
+    public List<string> Links => [.. Unread.Where(issue => issue.Explanation == IsLink).Select(issue => issue.Path)];
+
     /// <summary>Lists a folder and its subfolders, with the paths from <paramref name="root"/>.</summary>
     public static LocalListing Of(string root, string folder)
     {

@@ -31,8 +31,7 @@ internal static class PhotoFolder
         }
 
         if (tables.Count > 0 && labels.Count == 0) return null;
-        var links = listing.Unread.Where(issue => issue.Explanation == LocalListing.IsLink).Select(issue => issue.Path).ToList();
-        var table = PhotoTable.OfFolders(photos, links);
+        var table = PhotoTable.OfFolders(photos, listing.Links);
         if (labels.Count > 0) table = LabelTable.Join(table, labels);
         List<DataFile> used = [.. photos.Where(photo => PhotoFiles.IsReadable(photo.Path)), .. labels.Select(label => label.File)];
         var (packed, unreadable) = await PhotoPacker.PackAsync(table, used);
