@@ -28,7 +28,7 @@ internal sealed class CellSelection
 
     public IReadOnlyList<Tile> Tiles { get; }
 
-    public IReadOnlyList<string> Warnings { get; }
+    public List<string> Warnings { get; }
 
     /// <inheritdoc cref="Members.Warning"/>
     public string? MemberWarning { get; init; }

@@ -53,8 +53,7 @@ internal sealed partial class Members(List<Part> parts, IReadOnlyList<string> di
     private static string WithoutPeriod(Part part) => Period().Replace(WithoutVariable(part), "");
 
     private static string WithoutVariable(Part part) => part.Variables.Append(part.File.Main.Name).OrderByDescending(name => name.Length)
-        .Aggregate(part.File.Name, (path, name) =>
-            Regex.Replace(path, $"(?<![A-Za-z0-9]){Regex.Escape(name)}(?![A-Za-z0-9])", "", RegexOptions.IgnoreCase));
+        .Aggregate(part.File.Name, FileHeader.Without);
 
     private static bool HasCoordinates((Part One, Part Other) pair) => pair.One.Dimensions.Any(name => pair.One[name].HasCoordinates);
 

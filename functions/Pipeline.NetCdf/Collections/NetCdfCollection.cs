@@ -83,13 +83,16 @@ internal sealed class NetCdfCollection
         if (takesAllFiles) wanted = [.. wanted.Union(DefaultColumns.Where(column => column.Variable?.Role == VariableRole.Data))];
 
         var namesFile = named.Exists(column => column.Cell.Origin == ColumnOrigin.File);
-        var parts = new PartChooser(Files, dimensions, _open) { KeepsCopies = namesFile }.Choose(wanted);
+        var chooser = new PartChooser(Files, dimensions, _open) { KeepsCopies = namesFile };
+        var parts = chooser.Choose(wanted);
         if (takesAllFiles) EnsureNoFileIsLeftOut(parts);
         var members = new Members(parts, dimensions) { AllowsOverlaps = namesFile, FileColumn = Columns[^1].Name };
         var tiles = members.Split().SelectMany(member => new Aligner(member, parts, dimensions).Cut()).ToList();
         var others = startsFromMain ? DefaultColumns.Where(column => !_isPinned || parts.Exists(part => Has(part.File, column))) : [];
         var columns = DimensionColumns(dimensions).Union(others).Union(named).ToList();
-        return new CellSelection(dimensions, columns, request.HasStar ? columns : named, tiles) { MemberWarning = members.Warning };
+        var cells = new CellSelection(dimensions, columns, request.HasStar ? columns : named, tiles) { MemberWarning = members.Warning };
+        cells.Warnings.AddRange(chooser.Warnings);
+        return cells;
 
         static bool Has(FileHeader file, CollectionColumn column) => file.Variables.ContainsKey(column.Cell.Source);
     }

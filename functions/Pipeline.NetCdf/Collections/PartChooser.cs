@@ -30,40 +30,44 @@ internal sealed class PartChooser(IReadOnlyList<FileHeader> files, IReadOnlyList
     /// <summary>Whether a variable that several files repeat is read from each of them.</summary>
     public bool KeepsCopies { get; init; }
 
+    /// <summary>What <see cref="Choose"/> has assumed.</summary>
+    public List<string> Warnings { get; } = [];
+
     /// <param name="wanted">The columns. The earlier ones decide first.</param>
     /// <exception cref="NetCdfException">The dimensions of a variable differ between files.</exception>
     public List<Part> Choose(IEnumerable<CollectionColumn> wanted)
     {
         var variables = wanted.Select(column => column.Variable).OfType<VariableHeader>()
             .Where(variable => variable.Role != VariableRole.Coordinate).ToList();
-        var data = variables.Where(variable => variable.Role == VariableRole.Data).Select(variable => variable.Name).ToList();
-        foreach (var variable in variables.Where(variable => !IsHelper(variable, data) && !ComesAlong(variable))) AddHolders(variable);
-        // Where each variable is another's helper, the files overlap in all of them.
-        if (_parts.Count == 0) variables.ForEach(AddHolders);
+        var isHelper = variables.ToLookup(variable => variable.Role == VariableRole.Data && SubjectsOf(variable).Count > 1);
+        foreach (var variable in isHelper[false].Where(variable => !ComesAlong(variable))) AddHolders(variable, HoldersOf(variable));
+        foreach (var variable in isHelper[true].Where(variable => !_parts.Keys.Any(file => file.Variables.ContainsKey(variable.Name))))
+        {
+            var subject = SubjectsOf(variable)[0];
+            AddHolders(variable, HoldersOf(variable).FindAll(file => file.Subject == subject));
+            Warnings.Add($"The files of several variables have '{variable.Name}'. It is read from those of '{subject}', and not compared.");
+        }
+
         foreach (var dimension in dimensions.Where(name => !_parts.Values.Any(part => part.Has(name)))) AddDimension(dimension);
         var parts = files.Where(_parts.ContainsKey).Select(file => _parts[file]).ToList();
         return KeepsCopies ? parts : WithoutCopies(parts);
     }
 
-    // A variable that lies beside pr in one file, and beside tas in another with the same cells, does not make those two members.
-    private bool IsHelper(VariableHeader variable, List<string> wanted)
-    {
-        var kinds = files.Where(file => file.Variables.ContainsKey(variable.Name) && variable.Dimensions.All(file.Axes.ContainsKey))
-            .GroupBy(file => string.Join('\n', wanted.Where(file.Variables.ContainsKey))).ToList();
-        return kinds.Exists(one => kinds.Exists(other => HasMore(one.First(), other.First()) && HasMore(other.First(), one.First())
-            && other.Any(file => variable.Dimensions.All(name => file.Axes[name].Overlaps(one.First().Axes[name])))));
+    private List<FileHeader> HoldersOf(VariableHeader variable) => [.. files.Where(file => file.Variables.ContainsKey(variable.Name))];
 
-        bool HasMore(FileHeader file, FileHeader than) =>
-            wanted.Exists(name => file.Variables.ContainsKey(name) && !than.Variables.ContainsKey(name));
+    // The variables after which its files are named, its own name first. One that lies in both pr.nc and tas.nc does not make them members.
+    private List<string> SubjectsOf(VariableHeader variable)
+    {
+        var subjects = HoldersOf(variable).ConvertAll(file => file.Subject);
+        return subjects.Contains(null) ? [] : [.. subjects.OfType<string>().Distinct().OrderBy(subject => subject != variable.Name)];
     }
 
     // Cell areas or bounds lie in the files of many variables. Those of the chosen files are meant.
     private bool ComesAlong(VariableHeader variable) => _parts.Values.Any(part => part.File.Variables.ContainsKey(variable.Name)
         && (variable.Role != VariableRole.Data || variable.Dimensions.Count < part.Dimensions.Count));
 
-    private void AddHolders(VariableHeader variable)
+    private void AddHolders(VariableHeader variable, List<FileHeader> holders)
     {
-        var holders = files.Where(file => file.Variables.ContainsKey(variable.Name)).ToList();
         foreach (var file in holders)
         {
             var own = file.Variables[variable.Name].Dimensions;

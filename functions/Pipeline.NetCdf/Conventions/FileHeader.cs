@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Pipeline.NetCdf;
 
 /// <summary>One version of a stored file. Plans store it.</summary>
@@ -24,6 +26,9 @@ internal sealed class FileHeader
         foreach (var (name, length) in dataset.Variables.Values.SelectMany(variable => variable.Dimensions))
             Axes.TryAdd(name, new Axis(length));
         Main = ChooseMain(Variables.Values) ?? throw new FormatException("It has no variable of numbers or strings.");
+        var named = Variables.Values
+            .Where(one => one is { Role: VariableRole.Data, Dimensions.Count: > 0 } && Without(Name, one.Name) != Name);
+        Subject = named.ToList() is [var only] ? only.Name : null;
 
         VariableRole RoleOf(NetCdfVariable variable)
         {
@@ -46,6 +51,14 @@ internal sealed class FileHeader
 
     /// <summary>The variable whose cells are the rows of <c>SELECT *</c>.</summary>
     public VariableHeader Main { get; }
+
+    /// <summary>The one data variable that its path names, as CMIP's paths do; otherwise null.</summary>
+    public string? Subject { get; }
+
+    /// <summary>Its path without a variable's name, where that stands as a word.</summary>
+    public static string Without(string path, string variable) =>
+        !path.Contains(variable, StringComparison.OrdinalIgnoreCase) ? path
+            : Regex.Replace(path, $"(?<![A-Za-z0-9]){Regex.Escape(variable)}(?![A-Za-z0-9])", "", RegexOptions.IgnoreCase);
 
     // The length of time differs between the files of a series, so the number of dimensions decides first.
     private static VariableHeader? ChooseMain(IEnumerable<VariableHeader> all)

@@ -13,6 +13,8 @@ public sealed class NetCdfFolderTests : IDisposable
     [
         ("select sum(pr)::int, (select count(*) from (from 'lake:helper')) from 'lake:helper'", "[4,12]"),
         ("select count(*), count(pr + tas + vectors) from (from 'lake:helper')", "[12,12]"),
+        ("select sum(vectors)::int from 'lake:helper'", "[12]"),
+        ("select count(tas) from (from 'lake:extras')", "[4]"),
         ("select count(*), count(pr), count(tas), count(pr + tas) from 'lake:longer'", "[10,6,8,4]"),
         ("select sum(pr)::int, (select sum(tas)::int from 'lake:grids') from 'lake:grids'", "[4,4]"),
         ("select count(pr), count(distinct file) from 'lake:twice'", "[8,2]"),

@@ -1,5 +1,6 @@
 """Writes folders of NetCDF files that are cut at random, and queries with the results that xarray has for them."""
 
+import itertools
 import json
 import random
 import sys
@@ -8,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 try:
-    import netCDF4  # noqa: F401
+    import netCDF4
     import numpy as np
     import xarray as xr
 except ImportError:
@@ -39,7 +40,7 @@ def save(data: xr.Dataset, groups: list[list[str]], folder: Path, run: str, rng:
     for names in groups:
         steps = data.sizes["time"]
         cuts = [0, *sorted(rng.sample(range(1, steps), rng.randint(0, 2))), steps] if names != ["area"] else [0, steps]
-        for start, end in zip(cuts, cuts[1:], strict=False):
+        for start, end in itertools.pairwise(cuts):
             part = data.isel(time=slice(start, end))[names]
             options: Any = {"format": rng.choice(["NETCDF4", "NETCDF3_64BIT"]), "encoding": {names[0]: {"dtype": rng.choice(["f4", "f8"])}}}
             part.to_netcdf(folder / f"{names[0]}_{run}_{2000 + start}-{2000 + end}.nc", **options)
@@ -115,6 +116,8 @@ def awkward(folder: Path) -> None:
         "unpaired/tas_a": grid("tas", [0]),
         "models/a": grid("tas", range(360), calendar="360_day"),
         "models/b": grid("tas", range(365), calendar="noleap"),
+        "extras/one": grid("tas", [0]).assign(pole=0),
+        "extras/two": grid("tas", [0]).assign(lambert=0),
         "round/a": grid("tas", [255331.91666666666], calendar="noleap"),
         "late/a": grid("tas", [0, 1e12]),
         "cases/a": grid("precip", [0]).assign(PRECIP=("lat", [5, 6])),
@@ -127,7 +130,7 @@ def awkward(folder: Path) -> None:
     grid("tas", [0, 1]).to_netcdf(folder / "groups.nc")
     xr.Dataset({"tas": (("lat", "x"), np.full((2, 3), 2.0))}).to_netcdf(folder / "groups.nc", mode="a", group="forecast")
     for version in "NETCDF3_CLASSIC", "NETCDF4":
-        with netCDF4.Dataset(folder / f"{version}.cdf", "w", format=version) as file:  # type: ignore[arg-type]
+        with netCDF4.Dataset(folder / f"{version}.cdf", "w", format=version) as file:
             for dimension, length in ("time", 3), ("nv", 2), ("letters", 2):
                 file.createDimension(dimension, length)
             time = file.createVariable("time", "f8", ("time",))

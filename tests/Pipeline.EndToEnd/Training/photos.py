@@ -16,7 +16,7 @@ MODES = {
     "WEBP": ["RGB", "RGBA"],
     "PNG": ["RGB", "RGBA", "LA", "P"],
     "GIF": ["P"],
-    "TIFF": ["RGB", "RGBA", "L", "LA", "P", "1"],
+    "TIFF": ["RGB", "RGBA", "L", "LA", "P", "1", "CMYK", "I;16"],
 }
 
 
@@ -26,7 +26,10 @@ def write(folder: Path, number: int, rng: random.Random) -> None:
     size = rng.randint(1, 300), rng.randint(1, 300)
     form, mode = rng.choice([(form, mode) for form, modes in MODES.items() for mode in modes])
     photo = Image.frombytes("RGBA", size, rng.randbytes(4 * size[0] * size[1]))
-    photo = photo.convert("RGB").quantize(17) if mode == "P" else photo.convert(mode)
+    if mode == "I;16":
+        photo = Image.fromarray(np.asarray(photo).view("<u2")[:, :, 0] | 0x1000)
+    else:
+        photo = photo.convert("RGB").quantize(17) if mode == "P" else photo.convert(mode)
     exif = Image.Exif()
     exif[ExifTags.Base.Orientation] = number % 8 + 1
     options: dict[str, object] = {"exif": exif, "lossless": True, "exact": True, "progressive": rng.random() < 0.3}
@@ -40,7 +43,9 @@ def write(folder: Path, number: int, rng: random.Random) -> None:
     path = folder / f"{number}-{width}-{height}-{resize}.photo"
     photo.save(path, form, **options)
 
-    upright = ImageOps.exif_transpose(Image.open(io.BytesIO(path.read_bytes()))).convert("RGB")
+    upright = ImageOps.exif_transpose(Image.open(io.BytesIO(path.read_bytes())))
+    # Pillow would clip 16 bits instead of scaling them.
+    upright = (Image.fromarray((np.asarray(upright) >> 8).astype("u1")) if mode == "I;16" else upright).convert("RGB")
     across, down = (resize * side // min(size) for side in upright.size)
     left, top = round((across - width) / 2), round((down - height) / 2)
     crop = upright.resize((across, down), Image.Resampling.BILINEAR).crop((left, top, left + width, top + height))
