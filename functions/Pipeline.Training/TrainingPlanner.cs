@@ -32,7 +32,10 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
             spec = VisionModels.Complete(spec);
             // Default features are not known yet; any number of them tells whether the layers fit together.
             if (!spec.Model.IsEstimator)
-                programs.Build(spec.Model, spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape(), spec.Outputs());
+            {
+                var shape = spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape();
+                await pretrained.CheckWeightsAsync(spec, programs.Build(spec.Model, shape, spec.Outputs()), cancellationToken);
+            }
         }
         catch (SpecException e)
         {
@@ -127,6 +130,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         {
             var dataset = await datasets.OpenAsync(name, cancellationToken);
             var table = dataset.Table(SampleSource.Table);
+            if (dataset.Files is [{ Object.ETag: var version }, ..] && RowFileVersion.Is(version))
+                warnings?.AddRange(RowFileVersion.Parse(version).Cells?.Warnings ?? []);
             // The training dataset decides the features; a validation dataset must have the same.
             if (warnings is not null)
                 spec = spec with { Data = await new FeaturePlanner(sources, table, faults, warnings).PlanAsync(spec, cancellationToken) };

@@ -28,14 +28,23 @@ internal static class NearbyData
             return;
         var listed = (await client.ListDatasetsAsync(context.Interrupted)).ToDictionary(d => d.Name, StringComparer.Ordinal);
         foreach (var (name, local) in spec.LocalTables)
+        {
+            // The statements of a script may read one folder several times.
+            if (context.Copies.GetValueOrDefault(name)?.Account.Issues.SequenceEqual(local.Account.Issues) != true)
+                local.Account.Show(context, local.Source);
             context.Copies[name] = local;
+        }
         QueryCopies.Use(context, spec, listed.ContainsKey);
         // What is nowhere to be found, the app reports together with all else that is wrong with the spec.
         foreach (var name in wanted)
         {
             var dataset = listed.GetValueOrDefault(name);
             if (spec.LocalTables.FirstOrDefault(table => table.Dataset == name).Local is { } files)
-                await new DatasetSync(context, client, name, files, spec.Text).SyncCopyAsync(dataset);
+            {
+                await (NetCdfSync.Takes(files, spec.Text)
+                    ? new NetCdfSync(context, client, name, files).SyncAsync(dataset, spec.Text.Variable)
+                    : new DatasetSync(context, client, name, files, spec.Text).SyncCopyAsync(dataset));
+            }
             else if (LocalDataset.Find(name, spec.Folder, context.Environment.WorkingFolder) is { } folder)
                 await new DatasetSync(context, client, name, folder, spec.Text).SyncFolderAsync(dataset, spec.Updates);
         }
@@ -53,9 +62,7 @@ internal static class NearbyData
         {
             if (LocalDataset.FindFiles(path, spec.Folder, here) is not { } folder)
                 continue;
-            if (folder.Others.Count > 0)
-                context.Note(
-                    $"Skipped {LocalDataset.Named(folder.Others)} in {folder.Source}. To pass a file as it is, end its name in .dat.");
+            folder.Account.Show(context, folder.Source);
             if (folder.Files.Count > 0)
                 await UploadRawFilesAsync(context, client, folder, path.Split('/')[0], spec.Updates);
         }
