@@ -70,10 +70,12 @@ public partial class PipelineClient
     {
         var route = $"api/datasets/{Segment(view, "view name")}/changes";
         var filter = string.Concat(matches.Select(match => $"&match={Uri.EscapeDataString(match)}"));
+        var wait = "";
         while (true)
         {
-            var query = $"?cursor={Uri.EscapeDataString(cursor ?? "")}{filter}";
+            var query = $"?cursor={Uri.EscapeDataString(cursor ?? "")}{filter}{wait}";
             var page = await SendAsync(HttpMethod.Get, route + query, null, ClientJson.Default.ViewChanges, cancellationToken);
+            wait = page.RetryAfterSeconds is null ? "" : "&wait=0";
             // The time that the caller takes for the page counts.
             var next = Task.Delay(TimeSpan.FromSeconds(page.RetryAfterSeconds ?? 0), cancellationToken);
             if (page.Cursor != cursor || page.Reset) yield return page;

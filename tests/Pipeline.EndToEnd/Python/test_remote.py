@@ -90,6 +90,7 @@ def test_subscriber_waits_as_long_as_it_is_told() -> None:
         assert [next(changes).cursor, next(changes).cursor] == ["1", "2"]
 
     assert [call.args[0] for call in sleep.call_args_list] == [7.5, 0]
+    assert [call.kwargs["wait"] for call in connection.send.call_args_list] == [[], ["0"], []]
 
 
 @pytest.mark.long

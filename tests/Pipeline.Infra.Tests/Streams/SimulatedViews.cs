@@ -54,7 +54,8 @@ internal static class SimulatedViews
             ViewChanges page = null!;
             await app.RequestAsync("GetViewChanges", async (on, ct) =>
             {
-                var request = new DefaultHttpContext { Request = { QueryString = QueryString.Create("cursor", cursor) } }.Request;
+                var query = QueryString.Create("cursor", cursor).Add("wait", "0");
+                var request = new DefaultHttpContext { Request = { QueryString = query } }.Request;
                 var response = (ContentResult)await new ChangelogFunctions(on.Services).ReadAsync(request, view, ct);
                 page = JsonSerializer.Deserialize<ViewChanges>(response.Content!, JsonSerializerOptions.Web)!;
             });

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Pipeline.Streams;
 
 /// <summary>
@@ -20,7 +22,19 @@ internal sealed class SubscriberPace(StreamOptions options, TimeProvider time)
     // From the end of a cycle, or the start of a round, until the views have published.
     private static readonly TimeSpan s_publishing = TimeSpan.FromSeconds(3);
 
+    // When a request that was willing to wait last got no news, by its view and its cursor.
+    private readonly ConcurrentDictionary<(string View, string Cursor), long> _withoutNews = new();
     private uint _answers;
+
+    /// <summary>Whether a request for these changes has just been told to wait. Subscribers of version 1.5 ask again at once.</summary>
+    public bool IsRepeated(string view, string cursor) => _withoutNews.TryGetValue((view, cursor), out var at) && IsRecent(at);
+
+    /// <summary>Notes that a request has been told to wait.</summary>
+    public void NoteAnswer(string view, string cursor)
+    {
+        foreach (var old in _withoutNews.Where(answer => !IsRecent(answer.Value))) _withoutNews.TryRemove(old);
+        _withoutNews[(view, cursor)] = time.GetTimestamp();
+    }
 
     public TimeSpan NextWait(ViewHead head)
     {
@@ -30,4 +44,6 @@ internal sealed class SubscriberPace(StreamOptions options, TimeProvider time)
         var turn = s_spread * (Interlocked.Increment(ref _answers) % Turns) / Turns;
         return period - TimeSpan.FromTicks((now - s_publishing).UtcTicks % period.Ticks) + turn;
     }
+
+    private bool IsRecent(long timestamp) => time.GetElapsedTime(timestamp) < s_shortest;
 }

@@ -26,7 +26,7 @@ internal sealed class ViewSubscriptions(
     /// <exception cref="ConflictException">The dataset is no live view.</exception>
     public async Task<ViewChanges> ReadAsync(string name, PageRequest request, CancellationToken ct)
     {
-        if (options.ScalesToZero) return await ReadAtOnceAsync(name, request, ct);
+        if (options.ScalesToZero) return await ReadOnAzureAsync(name, request, ct);
         var (view, started) = ((await datasets.FindAsync(name, ct)).Name, time.GetTimestamp());
         var (cursor, isReset) = (request.Cursor, false);
         while (true)
@@ -48,6 +48,21 @@ internal sealed class ViewSubscriptions(
             await published.WaitAsync(s_pollInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
         }
+    }
+
+    // A subscriber that ignores the pause would send dozens of requests a second, which costs more than holding one.
+    private async Task<ViewChanges> ReadOnAzureAsync(string name, PageRequest request, CancellationToken ct)
+    {
+        var changes = await ReadAtOnceAsync(name, request, ct);
+        if (request.Wait == TimeSpan.Zero || changes.Cursor != request.Cursor?.ToString()) return changes;
+        if (pace.IsRepeated(name, changes.Cursor))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(Math.Min(changes.RetryAfterSeconds ?? 0, request.Wait.TotalSeconds)), time, ct);
+            changes = await ReadAtOnceAsync(name, request, ct);
+        }
+
+        pace.NoteAnswer(name, changes.Cursor);
+        return changes;
     }
 
     private async Task<ViewChanges> ReadAtOnceAsync(string name, PageRequest request, CancellationToken ct)

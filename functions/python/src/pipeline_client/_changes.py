@@ -27,9 +27,11 @@ class Changes:
 
 
 def subscribe(connection: Connection, view: str, cursor: str, matches: list[str]) -> Iterator[Changes]:
+    wait: list[str] = []
     while True:
-        body = connection.send("GET", f"datasets/{view}/changes", cursor=cursor, match=matches).body
+        body = connection.send("GET", f"datasets/{view}/changes", cursor=cursor, match=matches, wait=wait).body
         page, exact = json.loads(body), json.loads(body, parse_float=str)
+        wait = [] if page.get("retryAfterSeconds") is None else ["0"]
         next_request = time.monotonic() + (page.get("retryAfterSeconds") or 0)
         if page["reset"] or page["cursor"] != cursor:
             cursor = page["cursor"]

@@ -25,11 +25,11 @@ public sealed class AzureSubscriberTests
             await PostAsync("first");
             app.Cluster.ExpireCaches();
 
-            var first = await ReadAsync(host: 0, "");
+            var first = await GetPageAsync(app, host: 0, "");
             var denied = await app.Cluster.Hosts[0].SendAsync(HttpMethod.Get, "datasets/seen/changes", key: analyst);
             await PostAsync("second");
-            var second = await ReadAsync(host: 1, first.Cursor);
-            var quiet = await ReadAsync(host: 0, second.Cursor);
+            var second = await GetPageAsync(app, host: 1, first.Cursor);
+            var quiet = await GetPageAsync(app, host: 0, second.Cursor);
 
             Assert.Equal(HttpStatusCode.Forbidden, denied.Status);
             Assert.Equal(["first", "second"], first.Inserted.Concat(second.Inserted).Select(row => row[0].GetString()));
@@ -46,10 +46,33 @@ public sealed class AzureSubscriberTests
             app.Hubs.Append("events", 0, $$"""{"k": "{{key}}"}""");
             return app.RunAsync("flush");
         }
+    }
 
-        async Task<ViewChanges> ReadAsync(int host, string cursor) => JsonSerializer.Deserialize<ViewChanges>(
-            (await app.Cluster.Hosts[host].SendAsync(HttpMethod.Get, $"datasets/seen/changes?cursor={cursor}")).Body,
-            JsonSerializerOptions.Web)!;
+    [Fact]
+    public async Task Subscriber_ThatIgnoresThePause_SendsFewRequests()
+    {
+        var app = new StreamCluster { ScalesToZero = true };
+        await app.InitializeAsync();
+        try
+        {
+            await app.RunAsync(
+                "create source ticks (k text) with (hub = 'events')", "create materialized view seen as select count(*) from ticks", "flush");
+            var (end, requests) = (app.Cluster.Clock.GetUtcNow().AddSeconds(30), 0);
+
+            await app.Cluster.SkipWaitsAsync(SubscribeAsync());
+
+            Assert.InRange(requests, 2, 30);
+
+            async Task SubscribeAsync()
+            {
+                for (var cursor = ""; app.Cluster.Clock.GetUtcNow() < end; requests++)
+                    cursor = (await GetPageAsync(app, host: 0, cursor)).Cursor;
+            }
+        }
+        finally
+        {
+            await app.DisposeAsync();
+        }
     }
 
     [Fact]
@@ -67,6 +90,11 @@ public sealed class AzureSubscriberTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
         Assert.Equal(1, server.Requests);
     }
+
+    private static async Task<ViewChanges> GetPageAsync(StreamCluster app, int host, string cursor) =>
+        JsonSerializer.Deserialize<ViewChanges>(
+            (await app.Cluster.Hosts[host].SendAsync(HttpMethod.Get, $"datasets/seen/changes?cursor={cursor}")).Body,
+            JsonSerializerOptions.Web)!;
 
     private sealed class PagesEachHour : HttpMessageHandler
     {

@@ -20,7 +20,7 @@ const byWindow = (rows, time) => [...Map.groupBy(rows.filter(row => row[time] !=
  */
 export const subscribe = (ask, view, { isTotal, maxWindows }) => {
   const copies = new Map();
-  let cursor = "", size = 0, windows = [], hasChanged = false;
+  let cursor = "", size = 0, windows = [], hasChanged = false, wait = "";
 
   const apply = (rows, sign) => {
     for (const row of rows) {
@@ -33,7 +33,8 @@ export const subscribe = (ask, view, { isTotal, maxWindows }) => {
   return async () => {
     let page;
     do {
-      page = await ask(`api/datasets/${path(view)}/changes?cursor=${encodeURIComponent(cursor)}`);
+      page = await ask(`api/datasets/${path(view)}/changes?cursor=${encodeURIComponent(cursor)}${wait}`);
+      wait = page.retryAfterSeconds == null ? "" : "&wait=0";
       if (page.reset) { copies.clear(); size = 0; windows = []; }
       apply(page.deleted, -1);
       apply(page.inserted, 1);
