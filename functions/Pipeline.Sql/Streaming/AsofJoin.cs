@@ -24,14 +24,18 @@ internal sealed class AsofJoin(BoundStream query, JoinNode join)
         }
 
         var others = join.Conditions.Where(own => !_left.IsAfter(_right, own) && _left.EqualColumns(_right, [own]) is []).ToList();
+        // A computed key does not spread events over partitions, but the last event of each of its values is all that must be retained.
+        var computed = query.FollowsTimeThroughSubqueries
+            ? JoinKey.Find(query.Compiler, others, join.Right.Columns, join.Left.Columns) : [];
+        others.RemoveAll(condition => computed.Exists(key => key.Condition == condition));
         var ofRight = others.FindAll(condition => condition.Columns.All(join.Right.Columns.Contains));
         if (!others.Except(ofRight).All(condition => condition.Columns.All(join.Left.Columns.Contains)))
         {
-            return query.Unbounded(join, "A stream ASOF join can compare only the event times and plain columns of the same type. "
+            return query.Unbounded(join, "A stream ASOF join can compare only the event times, and test keys for equality. "
                 + "Other conditions must refer to one side; move those on both sides to WHERE");
         }
 
-        var keys = _right.EqualColumns(_left, join.Conditions).Select(key => key.Left).Distinct();
+        var keys = _right.EqualColumns(_left, join.Conditions).Concat(computed).Select(key => key.Left).Distinct();
         var retained = _right.RetainedSql(ofRight, keys, [new LookBack(Rows: 1)]);
         var tables = new Dictionary<int, RememberedEvents>
         {

@@ -32,6 +32,9 @@ public sealed class KeptEventsTests : IDisposable
     [LongData($"select s.* exclude (a) replace (7 as c), p from (select {{a: 1, b: size, c: 2}} as s, lag(size) {Over} as p from trades)")]
     [LongData($"select size, lag(size) {Over} from trades join unnest((select list(symbol) from symbols)) r(u) on u = symbol")]
     [LongData($"select 1 as v, size % 7 as v, lag(size) {Over} from trades where v > 3")]
+    [InlineData("select a.size, b.price from trades a asof left join trades b on a.size % 3 = b.size % 4 and a.time > b.time")]
+    [LongData("select a.size, b.price from trades a asof join (select lower(symbol) as s, price, time from trades) b "
+        + "on lower(a.symbol) = b.s and a.time > b.time")]
     [LongData("select columns('^size') from trades a asof join trades b on a.symbol = b.symbol and a.time > b.time")]
     [LongData($"select u, lag(size) {Over} from trades t, unnest((select list(symbol) from symbols where symbol = t.symbol)) r(u)")]
     [LongData($"select size as v, -size as v, v + 1, lag(size) {Over} from trades")]
