@@ -18,9 +18,10 @@ internal sealed partial class Members(List<Part> parts, IReadOnlyList<string> di
     public string? Warning { get; private set; }
 
     /// <summary>The parts of each member. A part without one of the dimensions, such as a mask, may be in all.</summary>
-    /// <exception cref="NetCdfException">The files of a series overlap, or the members cannot be told apart.</exception>
+    /// <exception cref="NetCdfException">The files of a series overlap or differ in frequency, or the members cannot be told apart.</exception>
     public List<List<Part>> Split()
     {
+        if (!AllowsOverlaps) Frequencies.EnsureAreEqual(parts, FileColumn);
         if (!AllowsOverlaps && Overlaps(parts).FirstOrDefault(HasCoordinates) is ({ } one, { } other))
         {
             Warning = $"'{one.File.Name}' and '{other.File.Name}' have the same cells, as the members of an ensemble do, and all are rows. "
@@ -50,7 +51,8 @@ internal sealed partial class Members(List<Part> parts, IReadOnlyList<string> di
             + "not tell which files of the other variables go with each. Put the files of each member into a folder of their own.");
     }
 
-    private static string WithoutPeriod(Part part) => Period().Replace(WithoutVariable(part), "");
+    /// <summary>Equal for the files of one series.</summary>
+    public static string WithoutPeriod(Part part) => Period().Replace(WithoutVariable(part), "");
 
     private static string WithoutVariable(Part part) => part.Variables.Append(part.File.Main.Name).OrderByDescending(name => name.Length)
         .Aggregate(part.File.Name, FileHeader.Without);

@@ -94,10 +94,29 @@ internal sealed class PartChooser(IReadOnlyList<FileHeader> files, IReadOnlyList
     // Each file of a series repeats its grid, and often a mask or the cells' areas. These count once if their values are equal.
     private List<Part> WithoutCopies(List<Part> parts)
     {
-        var copies = parts.Where(part => part.Variables.All(name => IsConstant(part.File, part.File.Variables[name])))
-            .GroupBy(part => (part.Layer, part.IdentityOf(dimensions))).Where(same => same.Count() > 1)
-            .SelectMany(same => same.GroupBy(HashOfValues).SelectMany(equal => equal.Skip(1)));
+        var copies = parts.Where(MayBeCopy).GroupBy(part => (part.Layer, part.IdentityOf(dimensions))).Where(same => same.Count() > 1)
+            .SelectMany(same => CopiesAmong([.. same])).ToList();
+        var variables = copies.SelectMany(part => part.Variables.Where(name => part.File.Variables[name].Role != VariableRole.Bounds));
+        Warnings.AddRange(variables.Distinct().Select(name =>
+            $"Several files have equal values of '{name}', which count once. To get those of each file, name the column 'file'."));
         return [.. parts.Except(copies)];
+    }
+
+    // Where only some files are equal, as two stations at one latitude are, that is chance.
+    private IEnumerable<Part> CopiesAmong(List<Part> parts)
+    {
+        var hashes = parts.ToDictionary(part => part.File, HashOfValues);
+        return AreEqual(parts) ? parts.Skip(1) : parts.GroupBy(Members.WithoutPeriod).Where(AreEqual).SelectMany(series => series.Skip(1));
+
+        bool AreEqual(IEnumerable<Part> some) => some.DistinctBy(part => hashes[part.File]).Count() == 1;
+    }
+
+    // Without any coordinates, nothing shows that two files have the same cells. Each file may be one profile of a float.
+    private static bool MayBeCopy(Part part)
+    {
+        var isOnGrid = part.Dimensions.Count > 0 && part.Dimensions.All(name => part[name].HasCoordinates);
+        var isOfSeries = part.File.Axes.Any(axis => axis.Value.HasCoordinates && !part.Has(axis.Key));
+        return (isOnGrid || isOfSeries) && part.Variables.All(name => IsConstant(part.File, part.File.Variables[name]));
     }
 
     private static bool IsConstant(FileHeader file, VariableHeader variable) => variable.Role != VariableRole.Data

@@ -18,6 +18,10 @@ public sealed class NetCdfFolderTests : IDisposable
         ("select count(*), count(pr), count(tas), count(pr + tas) from 'lake:longer'", "[10,6,8,4]"),
         ("select sum(pr)::int, (select sum(tas)::int from 'lake:grids') from 'lake:grids'", "[4,4]"),
         ("select count(pr), count(distinct file) from 'lake:twice'", "[8,2]"),
+        ("select count(tas), count(distinct file) from 'lake:rates'", "[124,2]"),
+        ("select count(ok), (select count(y) from 'lake:floats') from 'lake:floats'", "[3,3]"),
+        ("select sum(height)::int from 'lake:sites'", "[13]"),
+        ("select sum(mask)::int from 'lake:masked'", "[2]"),
         ("select count(*) from 'lake:models' where time = date '2050-02-30' and file = 'a.nc'", "[2]"),
         ("with days as (select time as t, tas from 'lake:models') select count(tas), max(month(t)) from days where t = '2050-3-1'",
             "[4,3]"),
@@ -38,6 +42,7 @@ public sealed class NetCdfFolderTests : IDisposable
         ("select sum(pr * tas) from 'lake:grids'", "'pr.nc' and 'tas.nc' do not align: their coordinates of 'lat' differ"),
         ("from 'lake:noon'", "do not align: their coordinates of 'time' differ"),
         ("select sum(pr) from 'lake:twice'", "'pr_2050.nc' and 'pr_2051.nc' overlap along 'time'"),
+        ("select avg(tas) from 'lake:rates'", "'day.nc' and 'month.nc' cover one period at different frequencies"),
         ("select sum(pr * tas) from 'lake:unpaired'", "'pr_b.nc' has no file of 'tas' to go with it"),
         ("select max(time) from 'lake:late'", "Cannot decode 'time'"),
         ("select sum(Precip) from 'lake:cases'", "may be the variable 'precip' or 'PRECIP'"),
@@ -84,6 +89,7 @@ public sealed class NetCdfFolderTests : IDisposable
 
         Assert.Contains(
             "The column 'file' tells them apart", await WarningsAsync("select avg(tas) from 'lake:models'"), StringComparison.Ordinal);
+        Assert.Contains("'mask', which count once", await WarningsAsync("select sum(mask) from 'lake:masked'"), StringComparison.Ordinal);
         Assert.Contains(
             "'pr' repeat along 'three'", await WarningsAsync("select sum(pr), sum(vectors) from 'lake:helper'"), StringComparison.Ordinal);
         Assert.Contains(
