@@ -89,6 +89,19 @@ public sealed class FileAccountTests : IDisposable
         Assert.Equal("'1.png' in labels.csv may be any of 'test/1.png', 'train/1.png'.", error.Fault.Detail);
     }
 
+    [Fact]
+    public async Task Labels_InUnderscoredTablesOfSplitFolders_AreUsed_AndTheSplitsKept()
+    {
+        foreach (var split in new[] { "test", "train" })
+        {
+            foreach (var name in new[] { "1.png", "2.png" }) Write($"set/{split}/{name}");
+            await File.WriteAllTextAsync(_folder["set", split, "_classes.csv"], "filename,label\n1.png,x\n2.png,y\n");
+        }
+
+        Assert.Equal("test/1.png=x, test/2.png=y, train/1.png=x, train/2.png=y", await LabelsOfAsync("set"));
+        Assert.Equal(["test", "train"], LocalDataset.Read("set", _folder.Path).Photos!.Splits());
+    }
+
     private static async Task<List<Dictionary<string, object>>> RowsOfAsync(LocalDataset local)
     {
         await using var file = File.OpenRead(Assert.Single(local.Files).FullPath);

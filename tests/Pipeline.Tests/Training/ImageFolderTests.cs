@@ -42,6 +42,7 @@ public sealed class ImageFolderTests : IDisposable
     [Theory]
     [InlineData("test/cats train/cats train/dogs/small", "cats cats dogs", "test train train")]
     [InlineData("test train/cats", "- cats", "test train")]
+    [InlineData("test train", "- -", "test train")]
     [InlineData("car/red train/fast", "car train", null)]
     [InlineData(".", "-", null)]
     public async Task Read_SplitsAndFlatFolders_GiveTheClassOrNone(string folders, string labels, string? splits)

@@ -80,6 +80,12 @@ internal sealed class ImageOptions
 
         if (photos.Rows.Concat(photos.LeftOut).All(row => row.Values[label] is null))
             throw new CliException(CliFault.InvalidInput("The images have no classes.", "Put those of each class in their own folder."));
+        var classes = photos.Rows.Concat(photos.LeftOut).Select(row => row.Values[label]).OfType<string>().Distinct().ToList();
+        if (classes is [var only])
+        {
+            throw new CliException(CliFault.InvalidInput(
+                Shown.Text($"All images have the class '{only}'."), "Name the folder that has one folder for each class directly in it."));
+        }
     }
 
     private static void EnsureNoClassIsLost(PhotoTable photos, int label, LocalDataset local, CliContext context)

@@ -204,9 +204,10 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
 
     private static string WhyNoTable(DataFile file)
     {
+        var glob = $"**/*{Path.GetExtension(file.Path)}";
         if (PhotoFiles.IsReadable(file.Path))
-            return "The folder has other data, and no column there names these photos. To read the photos alone, use a glob: '**/*.jpg'.";
-        if (NetCdfFile.Is(file.Path)) return "The folder has other tables. To read its NetCDF files, use a glob: '**/*.nc'.";
+            return $"The folder has other data, and no column there names these photos. To read the photos alone, use a glob: '{glob}'.";
+        if (NetCdfFile.Is(file.Path)) return $"The folder has other tables. To read its NetCDF files, use a glob: '{glob}'.";
         return ConversionAdvice(file.Path) ?? $"The extension is not that of a table ({TableFile.Formats}).";
     }
 

@@ -108,7 +108,7 @@ internal sealed record LabelTable(DataFile File, IReadOnlyList<ColumnSchema> Col
         if (byPhoto.FirstOrDefault(files => files.Count() > 1) is not { } twice) return;
         throw new CliException(CliFault.InvalidInput(
             Shown.Text($"Several tables describe the photo '{twice.Key}': {FileNames.Some([.. twice])}."),
-            "Keep one of them in the folder, or start the others' names with '_'. To read a table alone, name its file."));
+            "Keep one of them in the folder, or start the others' names with '.'. To read a table alone, name its file."));
     }
 
     private static ColumnSchema CommonColumn(IEnumerable<ColumnSchema> same) => same.DistinctBy(column => column.Type).ToList() switch

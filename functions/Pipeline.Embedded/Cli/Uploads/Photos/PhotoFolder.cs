@@ -20,12 +20,20 @@ internal static class PhotoFolder
         return Task.Run(() => TryReadAsync(source, listing, photos, tables)).GetAwaiter().GetResult();
     }
 
+    // Roboflow's exports have their labels in _classes.csv. A table that names no photos stays hidden.
+    private static List<DataFile> UnderscoredTables(LocalListing listing)
+    {
+        var tables = listing.Files.FindAll(file => file.Path.EndsWith(".csv", StringComparison.OrdinalIgnoreCase)
+            && file.Path.Split('/') is [.. var folders, ['_', ..]] && !folders.Any(name => name is ['_' or '.', ..]));
+        return tables.Count <= MaxLabelTables ? tables : [];
+    }
+
     private static async Task<LocalDataset?> TryReadAsync(
         string source, LocalListing listing, List<DataFile> photos, IReadOnlyList<DataFile> tables)
     {
         var names = new Lazy<PhotoNames>(() => new PhotoNames(photos));
         var labels = new List<LabelTable>();
-        foreach (var file in tables)
+        foreach (var file in tables.Count > 0 ? tables : UnderscoredTables(listing))
         {
             if (await LabelTable.TryReadAsync(file, names.Value, photos.Count) is { } read) labels.Add(read);
         }

@@ -61,6 +61,6 @@ internal sealed record PhotoTable(IReadOnlyList<ColumnSchema> Columns, IReadOnly
     {
         var isSplit = paths.Where(parts => parts.Length > 1).Select(parts => parts[0]).Distinct()
             .Select(top => s_splits.Contains(top, StringComparer.OrdinalIgnoreCase)).ToList();
-        return (!isSplit.Contains(false) || isSplit.Count(split => split) > 1) && paths.Exists(parts => parts.Length > 2);
+        return isSplit.Count(split => split) > 1 || (!isSplit.Contains(false) && paths.Exists(parts => parts.Length > 2));
     }
 }
