@@ -13,8 +13,8 @@ internal static class Frequencies
                         group (part.File, Time: part[name]) by (part.Layer, name);
         foreach (var files in variables)
         {
-            var sorted = files.DistinctBy(file => file.Time.Identity).Select(file => new Steps(file.File.Name, [.. file.Time.Keys!.Order()]))
-                .OrderBy(steps => steps.Keys[0]).ToList();
+            var sorted = files.DistinctBy(file => file.Time.Identity)
+                .Select(file => new Steps(file.File.Name, [.. file.Time.Keys!.Order()])).OrderBy(steps => steps.Keys[0]).ToList();
             foreach (var (index, one) in sorted.Index())
             {
                 var concurrent = sorted.Skip(index + 1).TakeWhile(later => later.Keys[0] < one.Keys[^1]);

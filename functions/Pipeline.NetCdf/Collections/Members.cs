@@ -18,7 +18,7 @@ internal sealed partial class Members(List<Part> parts, IReadOnlyList<string> di
     public string? Warning { get; private set; }
 
     /// <summary>The parts of each member. A part without one of the dimensions, such as a mask, may be in all.</summary>
-    /// <exception cref="NetCdfException">The files of a series overlap or differ in frequency, or the members cannot be told apart.</exception>
+    /// <exception cref="NetCdfException">Files overlap or differ in frequency, or the members cannot be told apart.</exception>
     public List<List<Part>> Split()
     {
         if (!AllowsOverlaps) Frequencies.EnsureAreEqual(parts, FileColumn);

@@ -58,7 +58,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
             await RemoveAsync(mine, ct, last.CommittedAt);
     }
 
-    /// <summary>Returns when a name's deletion has ended: waits for the deletion's writer, or takes over once that writer is dead.</summary>
+    /// <summary>Waits for the end of a name's deletion, and takes over once the deletion's writer is dead.</summary>
     public async Task AwaitEndAsync(string dataset, CancellationToken ct)
     {
         while (await _log.FindStateAsync(dataset, ct) is NameState.Deleting deleting)

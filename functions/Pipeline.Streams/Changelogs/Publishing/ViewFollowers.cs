@@ -86,7 +86,8 @@ internal sealed class ViewFollowers(
         var isJoined = readers.Above(stream).Exists(one => one.Spec.Joins.Count > 0);
         var pace = new ViewPace(isFollowed, isUrgent, Barriers.AtMost(stream.Spec.Latency ?? usual))
         {
-            NeedsBarriers = isJoined || stream.Definition.ShufflePartitions > 1 || stream.Compiled is { ReadsViews: true, IsShuffled: true },
+            NeedsBarriers = isJoined || stream.Definition.ShufflePartitions > 1
+                || stream.Compiled is { ReadsViews: true, IsShuffled: true },
         };
         return pace is { IsFollowed: true, NeedsBarriers: true } && stream.Compiled.ChangesOnlyInTable ? OfTable(pace, isJoined) : pace;
     }

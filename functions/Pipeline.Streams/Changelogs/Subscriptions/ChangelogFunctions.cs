@@ -19,7 +19,8 @@ public sealed class ChangelogFunctions(IServiceProvider services)
     [Query("cursor", "From the previous page.")]
     [Query("match", "COLUMN=VALUE: only rows with that value. Repeat it for further values and columns.")]
     [Query("top", "Maximum number of rows.", 1, MaxRows, DefaultRows)]
-    [Query("wait", "Maximum number of seconds to wait for a change. On Azure, only a repeated request waits.", 0, MaxWaitSeconds, MaxWaitSeconds)]
+    [Query("wait", "Maximum number of seconds to wait for a change. On Azure, only a repeated request waits.",
+        0, MaxWaitSeconds, MaxWaitSeconds)]
     [Answers(200, typeof(ViewChanges))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy)]
     public async Task<IActionResult> ReadAsync(

@@ -56,7 +56,8 @@ public sealed class AzureSubscriberTests
         try
         {
             await app.RunAsync(
-                "create source ticks (k text) with (hub = 'events')", "create materialized view seen as select count(*) from ticks", "flush");
+                "create source ticks (k text) with (hub = 'events')", "create materialized view seen as select count(*) from ticks",
+                "flush");
             var (end, requests) = (app.Cluster.Clock.GetUtcNow().AddSeconds(30), 0);
 
             await app.Cluster.SkipWaitsAsync(SubscribeAsync());

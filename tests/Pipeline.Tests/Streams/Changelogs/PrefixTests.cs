@@ -252,6 +252,7 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         var (payer, payee, amount) = (random.Next(_balances.Length), random.Next(_balances.Length), random.Next(1, 100));
         _balances[payer] -= amount;
         _balances[payee] += amount;
-        Live.Bed.Hubs.Append("trades", partition, $$"""{"id": {{++_transfers}}, "payer": {{payer}}, "payee": {{payee}}, "amount": {{amount}}}""");
+        Live.Bed.Hubs.Append("trades", partition,
+            $$"""{"id": {{++_transfers}}, "payer": {{payer}}, "payee": {{payee}}, "amount": {{amount}}}""");
     }
 }
