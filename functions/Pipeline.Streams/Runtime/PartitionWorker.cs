@@ -254,6 +254,9 @@ internal sealed partial class PartitionWorker(
 
     private async Task RunAsync(Command command, Func<Loaded, Task> work, CancellationToken cancellationToken)
     {
+        // A tick that has waited behind a round is no failure: the note holds, and the next delivery must not back off.
+        if (command == Command.Continue && IsResting)
+            throw new PartitionInterruptedException(place);
         DataFlow.Enter(_flow);
         (UsedAt, _command, Note) = (services.Time.GetTimestamp(), command, null);
         NoteWork(isWorking: true);

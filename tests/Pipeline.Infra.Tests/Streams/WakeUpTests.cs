@@ -253,6 +253,26 @@ public sealed class WakeUpTests
         Assert.Equal(["1", "2", "3", "4"], await app.ReadAsync("slow", "v"));
     });
 
+    [SkippableFact]
+    public Task Tick_ThatComesAfterARound_DoesNotMakeTheNextDeliverySkipThePartition() => RunAsync(inRounds: false, async (app, _) =>
+    {
+        await app.DefineViewAsync("rows", "select v from s");
+        await app.DefineViewAsync("others", "select k, v from s");
+
+        await app.RequestAsync("StreamHub1", async (on, ct) =>
+        {
+            for (var sent = 0; sent < 2; sent++)
+            {
+                app.Send(0, "a", sent);
+                await on.Runtime.ProcessAsync(app.Hub, 0, await app.ReceiveAsync(app.Hub, 0, sent, ct), ct);
+                var resting = on.Runtime.Workers.All.Single(worker => worker.Place is { Stream: "rows", Partition: 0 });
+                await Assert.ThrowsAsync<PartitionInterruptedException>(() => resting.TickAsync(ct));
+            }
+        });
+
+        Assert.Equal(["0", "1"], await app.ReadAsync("rows", "v"));
+    });
+
     // No partition has an owner, and none is loaded or written for some time.
     private static async Task AssertRestsAsync(FlexApp app, TimeSpan time)
     {
