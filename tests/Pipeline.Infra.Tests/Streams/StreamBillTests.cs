@@ -22,6 +22,7 @@ public sealed partial class StreamBillTests(ITestOutputHelper output)
         ["at rest"] = new(0),
         ["one event a minute"] = new(1 / 60.0),
         ["one event a second"] = new(1),
+        ["one event a second, with an alert"] = new(1) { HasAlert = true },
         [Flow] = new(100),
         [Subscribed] = new(100) { Subscribers = 100 },
         ["the same, with a `key`"] = new(100) { HasKey = true },
@@ -39,6 +40,8 @@ public sealed partial class StreamBillTests(ITestOutputHelper output)
     [LongData("one event a minute", true, 80)]
     [LongData("one event a second", false, 240)]
     [LongData("one event a second", true, 100)]
+    [LongData("one event a second, with an alert", false, NoGoal)]
+    [LongData("one event a second, with an alert", true, NoGoal)]
     [LongData("the same, with three levels of views", false, NoGoal)]
     [LongData("the same, with three levels of views", true, NoGoal)]
     [LongData("the same, in 32 partitions", false, NoGoal)]

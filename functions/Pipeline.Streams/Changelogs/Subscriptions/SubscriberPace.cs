@@ -36,11 +36,11 @@ internal sealed class SubscriberPace(StreamOptions options, TimeProvider time)
         _withoutNews[(view, cursor)] = time.GetTimestamp();
     }
 
-    public TimeSpan NextWait(ViewHead head)
+    public TimeSpan NextWait(ViewHead head, bool hasChanges)
     {
         var (now, period) = (time.GetUtcNow(), options.InRounds ? StreamTimer.RoundInterval : s_cycle);
         if (head.Stream?.Spec.Latency is { } latency) period = latency > s_shortest ? latency : s_shortest;
-        else if (now - head.Table.CommittedAt >= s_rest) period *= PeriodsAtRest;
+        else if (!hasChanges && now - head.Table.CommittedAt >= s_rest) period *= PeriodsAtRest;
         var turn = s_spread * (Interlocked.Increment(ref _answers) % Turns) / Turns;
         return period - TimeSpan.FromTicks((now - s_publishing).UtcTicks % period.Ticks) + turn;
     }

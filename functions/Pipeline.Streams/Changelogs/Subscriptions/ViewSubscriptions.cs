@@ -87,7 +87,9 @@ internal sealed class ViewSubscriptions(
             return ChangesOf(await ReadAsync(head, columns, request.Cursor, request, ct), head, columns);
         }, ct);
         var isUnderWay = !changes.IsConsistent && changes.Cursor != request.Cursor?.ToString();
-        return changes with { RetryAfterSeconds = isUnderWay ? 0 : Math.Round(pace.NextWait(head).TotalSeconds, 3) };
+        // The changelog is ahead of the table, whose last commit may still be from before the rest.
+        var wait = pace.NextWait(head, hasChanges: !changes.Reset && changes.Inserted.Count + changes.Deleted.Count > 0);
+        return changes with { RetryAfterSeconds = isUnderWay ? 0 : Math.Round(wait.TotalSeconds, 3) };
     }
 
     private async Task<ViewHead> FindHeadAsync(string view, CancellationToken ct) => await heads.FindAsync(view, ct)
