@@ -254,6 +254,23 @@ public sealed class WakeUpTests
     });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
+    public Task Round_ForAnAlertWithALatency_StaysThroughARest() => RunAsync(inRounds: true, async (app, _) =>
+    {
+        await app.DefineViewAsync("totals", Totals, new JsonObject { ["latency"] = "1s" });
+        await app.DefineAlertAsync("totals", "n = 1");
+        app.Start();
+        await app.DelayAsync(TimeSpan.FromMinutes(3));
+        await app.DelayAsync(TimeSpan.FromSeconds(12 - (app.Clock.GetUtcNow().Second % 10)));
+
+        // The next firing is seven seconds away, or more.
+        app.Send(0, "a", 1);
+        await app.DelayAsync(TimeSpan.FromSeconds(4));
+
+        Assert.NotEmpty(app.Objects.Paths(AlertStore.Container));
+    });
+
+    [SkippableFact]
     public Task Tick_ThatComesAfterARound_DoesNotMakeTheNextDeliverySkipThePartition() => RunAsync(inRounds: false, async (app, _) =>
     {
         await app.DefineViewAsync("rows", "select v from s");
