@@ -81,7 +81,7 @@ def test_function_that_the_app_cannot_load_is_rejected_before_its_query(app: App
 
 
 def test_subscriber_waits_as_long_as_it_is_told() -> None:
-    pages = [{"cursor": "1", "retryAfterSeconds": 7.5}, {"cursor": "1"}, {"cursor": "2"}]
+    pages: list[dict[str, object]] = [{"cursor": "1", "retryAfterSeconds": 7.5}, {"cursor": "1"}, {"cursor": "2"}]
     rest = {"reset": False, "columns": [], "deleted": [], "inserted": [], "isConsistent": True}
     connection = mock.Mock(**{"send.side_effect": [mock.Mock(body=json.dumps(page | rest)) for page in pages]})
 
