@@ -85,7 +85,7 @@ def collection(folder: Path, rng: random.Random) -> list[dict[str, Any]]:
         save(run, groups, folder, f"r{number}i1p1", rng)
     coder = xr.coders.CFDatetimeCoder(use_cftime=True)
     # As open_mfdataset combines them, which needs dask.
-    read = [
+    read: list[Any] = [
         xr.combine_by_coords([xr.load_dataset(path, decode_times=coder) for path in folder.glob(f"*_r{number}i1p1_*")], data_vars="minimal")
         for number in range(len(runs))
     ]
