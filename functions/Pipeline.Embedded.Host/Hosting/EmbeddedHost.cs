@@ -258,7 +258,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
 
         var instances = new DurableInstances(_hub, Urls, _options.TimeProvider);
         var durable = new DurableEndpoints(instances, new DurableEntities(_hub), _keys, _loggers.CreateLogger<DurableEndpoints>());
-        var direct = Services.GetService<DirectTransport>();
+        // An app with services of its own may have no store, and then exchanges no messages.
+        var direct = Services.GetService<IObjectStore>() is null ? null : Services.GetService<DirectTransport>();
         _options.Proxy?.Use(_app);
         _app.UseFunctionRoutes(routes =>
         {

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Embedded.Durable;
 using Pipeline.Embedded.Hosting;
 
 namespace Pipeline.Tests.Hosting;
@@ -92,6 +94,19 @@ public sealed class HostStartTests
         Assert.Matches($@"(?m)^  AnyMethod +\[ANY\] {host.Host.BaseAddress}api/any\r?$", shown);
         Assert.Matches(@"(?m)^  Every +0 0 \* \* \* \*\r?$", shown);
         Assert.Matches(@"(?m)^Activity:\r?\n  Add\r?$", shown);
+    }
+
+    [Fact]
+    public async Task Member_OfAnAppWithoutAStore_ServesItsFunctions()
+    {
+        await using var host = await TestHost.StartAsync([typeof(HttpSamples)], options: options => options with
+        {
+            JoinTaskHub = (hub, functions) => new TaskHub(hub, functions, NullLoggerFactory.Instance),
+        });
+
+        using var response = await host.Client.GetAsync("api/int/1");
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     private static string Shown(EmbeddedHost host)
