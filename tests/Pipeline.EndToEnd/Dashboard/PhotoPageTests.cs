@@ -51,6 +51,23 @@ public sealed class PhotoPageTests(DashboardSite site)
         await SeesAsync(tab.Page.Locator("main .fault[role=alert]"));
     }
 
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Gallery_OfMorePhotosThanAPage_ShowsTheRestOnRequest()
+    {
+        await site.AppAsync();
+        await using var app = await RunningApp.StartAsync();
+        await PipelineAsync(app, "upload", Path.Combine(s_photos, "arrows"), "arrows");
+        await app.ExecuteAsync("create table many as select arrows.* from arrows, range(3) limit 250");
+        await using var tab = await site.OpenAsync("/datasets/many", app: app);
+        await Assertions.Expect(tab.Labelled("Photos").Locator("img")).ToHaveCountAsync(200);
+
+        await tab.Button("Show more photos").ClickAsync();
+
+        await Assertions.Expect(tab.Labelled("Photos").Locator("img")).ToHaveCountAsync(250);
+        Assert.Equal(0, await tab.Button("Show more photos").CountAsync());
+    }
+
     /// <summary>Runs a command in the repository against an app.</summary>
     internal static async Task PipelineAsync(RunningApp app, params string[] arguments) => (await PipelineCommand.RunAsync(Repository.Root,
     [

@@ -164,6 +164,8 @@ public sealed class TablePageTests(DashboardSite site)
             Assert.DoesNotMatch("bonus|Delete|Add files", await tab.Page.InnerTextAsync("main"));
         }
         Assert.Equal(0, await tab.Page.Locator("main .fault").CountAsync());
+        await SeesAsync(tab.Labelled("Rows of orders"));
+        Assert.Equal(role == "analyst", await tab.Labelled("Download all rows").IsVisibleAsync());
         await tab.GoAsync("/datasets/bonus");
 
         await SeesAsync(tab.Page.Locator("main .fault").GetByText("SELECT"));

@@ -5,7 +5,9 @@ import { h } from "../dom.js";
 import { bytes, plural } from "../format.js";
 import { card } from "./common.js";
 
-const MAX_SHOWN = 200, MAX_CAPTIONS = 4, SHORT_BLOB = 88;
+/** How many photos a gallery adds at a time. */
+export const GALLERY_PAGE = 200;
+const MAX_CAPTIONS = 4, SHORT_BLOB = 88;
 // How the formats that browsers show begin, in base64. SVG is left out, as it is a document.
 const FORMATS = [["/9j/", "jpeg"], ["iVBORw0KGgo", "png"], ["R0lGOD", "gif"], ["UklGR", "webp"], ["Qk", "bmp"]];
 
@@ -32,13 +34,13 @@ const figure = (source, name, ...captions) => h("li", {},
   h("figure", {}, source ? h("img", { src: source, alt: name, loading: "lazy" }) : h("span", { class: "no-photo" }, "No preview"),
     h("figcaption", {}, captions)));
 
-/** Rows as their photos, each above its first other values. */
-export const photosOfRows = (label, { columns, rows }, index) => {
+/** The first `shown` rows as their photos, each above its first other values. `showMore` is null after the last row. */
+export const photosOfRows = (label, { columns, rows }, index, shown, showMore) => {
   const others = columns.map((column, i) => [column, i]).filter(([column]) => column.type !== "BLOB").slice(0, MAX_CAPTIONS);
   return h("div", { key: "photos", class: "scroll tall", tabindex: 0, role: "region", "aria-label": label },
-    gallery("Photos", rows.slice(0, MAX_SHOWN).map((row, number) => figure(photoSource(row[index]), `Photo of row ${number + 1}`,
+    gallery("Photos", rows.slice(0, shown).map((row, number) => figure(photoSource(row[index]), `Photo of row ${number + 1}`,
       others.map(([{ name }, i]) => h("span", { title: `${name}: ${row[i]}` }, String(row[i])))))),
-    rows.length > MAX_SHOWN && h("p", { class: "body hint" }, `The first ${MAX_SHOWN} photos.`));
+    showMore && h("p", { class: "body" }, h("button", { type: "button", onclick: showMore }, "Show more photos")));
 };
 
 /** The worst mistakes of a training; null if it has none, or its job is gone or not the user's to see. */

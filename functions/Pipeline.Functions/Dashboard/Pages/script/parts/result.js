@@ -6,7 +6,7 @@ import { count } from "../format.js";
 import { chartImage } from "./chart-image.js";
 import { defaultSettings, fromStored, toStored } from "./chart-settings.js";
 import { act, tabs, toast } from "./common.js";
-import { photoColumn, photosOfRows } from "./photos.js";
+import { GALLERY_PAGE, photoColumn, photosOfRows } from "./photos.js";
 import { chartControls, resultChart } from "./result-chart.js";
 import { isNumber, rowsView } from "./rows.js";
 
@@ -40,7 +40,7 @@ export const resultBody = (label, name, result, source = {}) => {
   const photos = photoColumn(result), plainMode = photos >= 0 ? "photos" : "table",
       hasNumbers = columns.some(column => isNumber(column.type));
   let settings = fromStored(source.chart, columns), mode = settings ? "chart" : plainMode, loading = null;
-  let order = source.order ?? null, isReadable = source.isReadable ?? false, sorts = 0;
+  let order = source.order ?? null, isReadable = source.isReadable ?? false, sorts = 0, shownPhotos = GALLERY_PAGE;
 
   const loadPage = async () => {
     // After an error, scrolling on tries again, and a chart notes the rows that it lacks.
@@ -101,6 +101,14 @@ export const resultBody = (label, name, result, source = {}) => {
       h("button", { type: "button", onclick: act(saveImage) }, "Download image"),
       source.link && h("a", { class: "button", href: source.link(toStored(settings, columns)) }, "Link to this chart")));
 
+  const showMorePhotos = async () => {
+    shownPhotos += GALLERY_PAGE;
+    if (rows.length < shownPhotos) await more();
+    draw();
+  };
+  const gallery = listed =>
+    photosOfRows(label, result, photos, shownPhotos, shownPhotos < Math.min(listed, result.rowCount) ? showMorePhotos : null);
+
   const modes = [photos >= 0 && ["photos", "Photos"], ["table", "Table"], hasNumbers && ["chart", "Chart"]].filter(Boolean);
   const draw = () => {
     const listed = source.more ? MOST : rows.length;
@@ -114,7 +122,7 @@ export const resultBody = (label, name, result, source = {}) => {
         mode !== "chart" && listed < result.rowCount
           && h("span", { class: "hint" }, source.total ?? `the first ${count(listed)} of ${count(result.rowCount)} rows`),
         source.file && downloads()),
-      { chart, table: () => table, photos: () => photosOfRows(label, result, photos) }[mode](),
+      { chart, table: () => table, photos: () => gallery(listed) }[mode](),
     ]);
   };
   update();

@@ -46,7 +46,8 @@ export class TableRows {
     if (order) result.rows = await sorted(order);
     // Of a view, only the first rows were counted.
     const total = dataset || isWhole ? null : "the first rows; a download has all";
-    return resultBody(`Rows of ${name}`, name, result, { file: query => this.#file(query), sorted, order, total, isReadable: true });
+    const file = mayQuery ? query => this.#file(query) : null;
+    return resultBody(`Rows of ${name}`, name, result, { file, sorted, order, total, isReadable: true });
   }
 
   async #sorted({ columns, rows }, order, isWhole) {
