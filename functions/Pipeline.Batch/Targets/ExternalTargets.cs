@@ -69,10 +69,11 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
         var layout = await LayoutAsync(publisher.Datasets, plan, issues, ct);
         try
         {
-            var (rows, bytes) = await publisher.Inputs.ExportResultAsync(plan, export, layout, plan.ResultFiles(run), exports, ct);
+            var (rows, file) = await publisher.Inputs.ExportResultAsync(plan, export, layout, plan.ResultFiles(run), exports, ct);
             var health = export.Format == ResultFormat.Xlsx ? ExportState.DigestOf(issues) : null;
-            await new ExportState(tables, plan.Reads ?? [], health).WriteAsync(publisher.Store, run.JobId, ct);
-            return StatementSummary.Numbers(rows, bytes);
+            var state = new ExportState(tables, plan.Reads ?? [], health) { Written = new ExportVersion(export.File, file.ETag) };
+            await state.WriteAsync(publisher.Store, run.JobId, ct);
+            return StatementSummary.Numbers(rows, file.Length);
         }
         catch (ConflictException e)
         {

@@ -189,7 +189,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     }
 
     /// <summary>Joins the files of a result into the one of an export.</summary>
-    internal async Task<(long Rows, long Bytes)> ExportResultAsync(
+    internal async Task<(long Rows, ObjectInfo File)> ExportResultAsync(
         BatchPlan plan, BatchExport export, ExportLayout layout, IReadOnlyList<string> files, ConnectionExports exports,
         CancellationToken ct)
     {

@@ -30,7 +30,9 @@ internal sealed class LineageHealth(DatasetCatalog datasets)
     {
         try
         {
-            if (await ExportState.FindAsync(datasets.Store, jobId, ct) is not { Reads.Count: > 0 } export) return node;
+            if (await ExportState.FindAsync(datasets.Store, jobId, ct) is not { } export) return node;
+            if (ExportDownload.IsInRole) node = node with { Artifact = export.Written?.Name() };
+            if (export.Reads.Count == 0) return node;
             var (issues, hasChanged) = await _health.CheckExportAsync(export, ct);
             if (hasChanged == true) node = node with { State = LineageState.Stale, Detail = "A source has changed since the export." };
             else if (hasChanged == false) node = node with { State = LineageState.Fresh };

@@ -31,6 +31,9 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
     /// <summary>The latest job that writes it, if that is known.</summary>
     public string? JobId { get; init; }
 
+    /// <summary>For an exported file, its name among the artifacts of that job; absent if the user's role allows no download.</summary>
+    public string? Artifact { get; init; }
+
     /// <summary>The names of the schedules that write it; absent for none.</summary>
     public IReadOnlyList<string>? Schedules { get; init; }
 

@@ -13,6 +13,8 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     /// <summary>Why what starts jobs has no record of its own in the audit log.</summary>
     internal const string AuditedByUse = "Recorded by the data policy checks, with its inputs and outputs.";
 
+    private const string Binary = "application/octet-stream";
+
     private readonly JobDataAccess _access = new(jobs, store);
 
     /// <summary>Validates a spec and starts its job: 202. A spec with a schedule creates or updates the schedule instead: 201 or
@@ -183,12 +185,13 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     }
 
     /// <summary>Returns an artifact of a completed job, for example an image.</summary>
+    /// <remarks>An analyst also gets the file that a COPY TO has written, unless the file has changed since: 409.</remarks>
     [Function("GetJobArtifact")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Export)]
     [Answers(200, "image/png")]
     [Answers(200, "application/octet-stream")]
-    [MayFail(ProblemTypes.Policy)]
+    [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]
     public async Task<IActionResult> ArtifactAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}/artifacts/{file}")] HttpRequest request,
         string id,
@@ -201,10 +204,17 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         var found = named.Find(artifact => artifact.EndsWith($"/{file}", StringComparison.Ordinal))
             ?? await FindInFoldersAsync(job.Output?.Artifacts ?? [], file, cancellationToken);
         if (found is null)
-            throw new NotFoundException($"Job '{id}' has no file '{file}'.{NearestName.Hint(file, named.Select(artifact => artifact[(artifact.LastIndexOf('/') + 1)..]))}");
+        {
+            var export = job.Output is null ? null : (await ExportState.FindAsync(store, id, cancellationToken))?.Written;
+            if (export?.Name() == file && jobs.Datasets is { } datasets)
+                return new FileStreamResult(await new ExportDownload(datasets).OpenAsync(id, export, cancellationToken), Binary);
+            var names = named.Select(artifact => artifact[(artifact.LastIndexOf('/') + 1)..]).Append(export?.Name()).OfType<string>();
+            throw new NotFoundException($"Job '{id}' has no file '{file}'.{NearestName.Hint(file, names)}");
+        }
+
         var slash = found.IndexOf('/', StringComparison.Ordinal);
         // Nothing but pictures is shown: another file that looks like a page must not become one.
-        var type = file.EndsWith(".png", StringComparison.Ordinal) ? "image/png" : "application/octet-stream";
+        var type = file.EndsWith(".png", StringComparison.Ordinal) ? "image/png" : Binary;
         return new FileStreamResult(await store.OpenReadAsync(found[..slash], found[(slash + 1)..], cancellationToken), type);
     }
 

@@ -11,6 +11,9 @@ internal sealed record ExportState(IReadOnlyList<string> Tables, IReadOnlyList<S
 {
     public const string FileName = "/export.json";
 
+    /// <summary>The version that the job has written; null for a job of an earlier release.</summary>
+    public ExportVersion? Written { get; init; }
+
     /// <summary>Equal for equal issues. The detail of a missed target changes with the time, and is left out.</summary>
     public static string DigestOf(IEnumerable<HealthIssue> issues) => Fingerprint.Of([.. issues
         .Select(issue => $"{issue.Table} {issue.Cause.Predicate} {(issue.Cause == HealthCause.MissedTarget ? "" : issue.Detail)}")
@@ -23,4 +26,13 @@ internal sealed record ExportState(IReadOnlyList<string> Tables, IReadOnlyList<S
     public Task WriteAsync(IObjectStore store, string jobId, CancellationToken ct) => store.WriteAsync(
         JobFiles.Container, jobId + FileName, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(this, StoredJson.Options)),
         WriteCondition.None, ct);
+}
+
+/// <summary>One version of an exported file.</summary>
+/// <param name="File">The file, behind a connection.</param>
+/// <param name="ETag">The file's ETag after the export.</param>
+internal sealed record ExportVersion(ConnectedName File, string ETag)
+{
+    /// <summary>The file's name without its folders.</summary>
+    public string Name() => File.Table[(File.Table.LastIndexOf('/') + 1)..];
 }

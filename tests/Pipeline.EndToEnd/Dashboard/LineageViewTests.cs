@@ -1,9 +1,10 @@
 using System.Text.Json;
 using Pipeline.DataLineage;
+using Pipeline.EndToEnd.Fixtures;
 
 namespace Pipeline.EndToEnd.Dashboard;
 
-/// <summary>The graph of a large lineage.</summary>
+/// <summary>The graph of a large lineage, and the download of an export.</summary>
 [Collection(DashboardTests.Name)]
 [Trait("Tier", "Long")]
 public sealed class LineageViewTests(DashboardSite site)
@@ -55,6 +56,43 @@ public sealed class LineageViewTests(DashboardSite site)
         await tab.Labelled("Focus on t400").ClickAsync();
 
         await DashboardPage.SeesAsync(tab.Link("t200: dataset, Fresh"));
+    }
+
+    [SkippableFact]
+    public async Task Workbook_IsDownloadedWhereverItsNodeIs_UntilSomebodyEditsIt()
+    {
+        await site.AppAsync();
+        var reports = Directory.CreateTempSubdirectory("pipeline-reports-");
+        var workbook = Path.Combine(reports.FullName, "März #1.xlsx");
+        try
+        {
+            await using var app = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
+            {
+                ["PipelineConnections:reports:directory"] = reports.FullName,
+                ["PipelineConnections:reports:writable"] = "true",
+            });
+            await app.ExecuteAsync("create table sales as from range(3)", "copy sales to 'reports:März #1.xlsx'");
+            await using var tab = await site.OpenAsync("/datasets/sales", app: app);
+
+            foreach (var page in (string[])["/datasets/sales", "/", "/lineage"])
+            {
+                await tab.GoAsync(page);
+                var download = await tab.DownloadAsync("Download März #1.xlsx");
+                Assert.Equal("März #1.xlsx", download.SuggestedFilename);
+                Assert.Equal(await File.ReadAllBytesAsync(workbook), await File.ReadAllBytesAsync(await download.PathAsync()));
+            }
+
+            await tab.Link("the file reports:März #1.xlsx: external, Fresh").ClickAsync();
+            await tab.SeesAsync("What feeds the file");
+            await tab.LooksRightAsync("lineage-export");
+            await File.WriteAllTextAsync(workbook, "edited");
+            await tab.Button("Download März #1.xlsx").First.ClickAsync();
+            await tab.SeesAsync("was modified or replaced after job");
+        }
+        finally
+        {
+            reports.Delete(recursive: true);
+        }
     }
 
     private Task<DashboardPage> OpenAsync(int count, Func<int, int[]> inputsOf)

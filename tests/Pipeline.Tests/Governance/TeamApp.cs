@@ -20,6 +20,9 @@ public sealed class TeamApp : IAsyncLifetime, IDisposable
     private readonly Dictionary<string, string> _keys = [];
     private TestHost _app = null!;
 
+    /// <summary>The folder of the connection.</summary>
+    internal string Lake => _lake.Path;
+
     public async Task InitializeAsync()
     {
         var settings = new Dictionary<string, string?>

@@ -22,11 +22,11 @@ internal sealed class ConnectionExports(DatasetCatalog catalog)
             throw new StorageException($"'{table}' is {marker.Kind}. Export to another folder.");
     }
 
-    /// <summary>Creates or replaces a file, and returns its size.</summary>
-    public async Task<long> WriteAsync(ConnectedName file, Stream content, CancellationToken ct)
+    /// <summary>Creates or replaces a file, and returns the new version.</summary>
+    public async Task<ObjectInfo> WriteAsync(ConnectedName file, Stream content, CancellationToken ct)
     {
         await CheckAsync(file, ct);
         var (store, container, prefix) = catalog.Connections!.Get(file.Connection);
-        return (await store.WriteAsync(container, prefix + file.Table, content, WriteCondition.None, ct)).Length;
+        return await store.WriteAsync(container, prefix + file.Table, content, WriteCondition.None, ct);
     }
 }

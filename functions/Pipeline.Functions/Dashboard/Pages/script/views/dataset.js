@@ -3,7 +3,7 @@
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { ago, bytes, moment, plural } from "../format.js";
-import { aliasesOf, identifier, nodeLink } from "../parts/catalog.js";
+import { aliasesOf, identifier, exportDownload, nodeLink } from "../parts/catalog.js";
 import { act, card, confirm, empty, fault, head, pill, tabs, toast, toneOf } from "../parts/common.js";
 import { deliveriesCard, hasDeliveries } from "../parts/deliveries.js";
 import { completion, slug } from "../parts/job-form.js";
@@ -45,7 +45,8 @@ const definitionCard = ({ definition, entry }) => card("SQL", null,
 const neighbours = (title, nodes) => h("div", { class: "half plan" }, h("h3", {}, title),
   nodes.length === 0 ? h("p", { class: "hint" }, "Nothing that you can see.")
     : h("ul", { class: "plan", "aria-label": title }, nodes.map(node =>
-      h("li", { class: "neighbour" }, pill(node.state), h("span", {}, nodeLink(node), " ", h("span", { class: "hint" }, node.kind))))));
+      h("li", { class: "neighbour" }, pill(node.state),
+        h("span", {}, nodeLink(node), " ", h("span", { class: "hint" }, node.kind), " ", exportDownload(node))))));
 
 const lineageCard = ({ node, lineage }) => card("Lineage", h("a", { href: `#/lineage/${path(node.id)}` }, "Show graph"),
   h("div", { class: "body columns" },

@@ -3,7 +3,7 @@
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { ago, count, plural } from "../format.js";
-import { allDatasets, copiesToggle, nodeLink } from "../parts/catalog.js";
+import { allDatasets, copiesToggle, exportDownload, nodeLink } from "../parts/catalog.js";
 import { card, fault, head, message, pill, recordTable, searchField } from "../parts/common.js";
 import { noData } from "../parts/job-form.js";
 import { lineageGraph } from "../parts/lineage-graph.js";
@@ -30,7 +30,7 @@ const relatedTo = (id, nodes) => {
 };
 
 const row = (node, names) => h("tr", { key: node.id },
-  h("td", { class: "name" }, nodeLink(node), h("div", { class: "hint" }, node.kind)),
+  h("td", { class: "name" }, nodeLink(node), " ", exportDownload(node), h("div", { class: "hint" }, node.kind)),
   h("td", { class: "name" }, node.inputs.map(id => [h("span", { class: "tag" }, names.get(id)), " "])),
   h("td", {}, pill(node.state), message(node.detail)),
   h("td", { class: "keep" }, node.updatedAt && ago(node.updatedAt)),
@@ -44,6 +44,7 @@ export default (root, context, { id: focus }) => {
   const focusNote = () => {
     const node = all.find(one => one.id === focus);
     return h("p", { key: "focus" }, node ? ["What feeds ", nodeLink(node), ", and what it feeds. "] : `The lineage has no ${focus}. `,
+      node?.artifact && [exportDownload(node), " "],
       h("a", { href: "#/lineage" }, "Show all"));
   };
 

@@ -4,7 +4,7 @@ import { call, path } from "../api.js";
 import { h, morph } from "../dom.js";
 import { ago, count, moment, plural } from "../format.js";
 import { attention } from "../parts/attention.js";
-import { allDatasets, nodeLink } from "../parts/catalog.js";
+import { allDatasets, exportDownload, nodeLink } from "../parts/catalog.js";
 import { bar, card, fault, hasEnded, head, message, pill, titleOf } from "../parts/common.js";
 import { share, standing, tone } from "./jobs.js";
 
@@ -36,7 +36,8 @@ const runningStream = node =>
 
 // What a job has written is shown with its own state, while that job is its last writer.
 const result = (job, written) => h("li", { key: job.id }, pill(job.status), h("div", {},
-  h("p", { class: "actions spaced" }, jobLink(job), written && [h("span", {}, "→ ", nodeLink(written)), pill(written.state)]),
+  h("p", { class: "actions spaced" }, jobLink(job), written && [h("span", {}, "→ ", nodeLink(written)), pill(written.state),
+    exportDownload(written)]),
   h("p", { class: "hint" }, standing(job), " · ", h("span", { title: moment(job.updatedAt) }, ago(job.updatedAt)))));
 
 const latestResults = (jobs, nodes) => {

@@ -1,0 +1,37 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Jobs;
+
+/// <summary>Reads the file of a COPY TO back through its connection. The app keeps no copy, which an erasure could not search.</summary>
+internal sealed class ExportDownload(DatasetCatalog datasets)
+{
+    private const int RangeBytes = 4 << 20;
+
+    /// <summary>Whether the caller has the role for downloads. An exported file has the rows of datasets.</summary>
+    public static bool IsInRole => Caller.Current?.Has(Role.Analyst) != false;
+
+    /// <summary>Opens the version of a file that a job has written.</summary>
+    /// <exception cref="SpecException">The caller lacks the role.</exception>
+    /// <exception cref="DataPolicyException">The caller may not query the file.</exception>
+    /// <exception cref="ConflictException">The file was deleted or modified.</exception>
+    public async Task<Stream> OpenAsync(string jobId, ExportVersion version, CancellationToken ct)
+    {
+        if (!IsInRole)
+        {
+            throw new SpecException("",
+                "Downloading an exported file requires the role Analyst; you have Reader. Ask the app's operator.", ProblemTypes.Forbidden);
+        }
+
+        var file = version.File;
+        // The right to see the job is not enough: S3 reports the ETag after the upload, when another export may have replaced the file.
+        await datasets.Access.EnsureAsync(DataUse.Dataset($"{file}"), Privilege.Select, ct);
+        var connections = datasets.Connections ?? throw new StorageException("This app has no connections.");
+        var (store, container, prefix) = connections.Get(file.Connection);
+        var found = await store.FindAsync(container, prefix + file.Table, ct) ?? throw Outdated("deleted or moved");
+        return found.ETag == version.ETag ? new ObjectStream(store, found, RangeBytes) : throw Outdated("modified or replaced");
+
+        ConflictException Outdated(string change) =>
+            new($"'{file}' was {change} after job '{jobId}' wrote it. Run the job again to export the current rows.");
+    }
+}
