@@ -68,6 +68,28 @@ public sealed class PhotoPageTests(DashboardSite site)
         Assert.Equal(0, await tab.Button("Show more photos").CountAsync());
     }
 
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Gallery_OfAJobsResult_GoesOnPastTheFirstPageOfRows()
+    {
+        await site.AppAsync();
+        await using var app = await RunningApp.StartAsync();
+        await PipelineAsync(app, "upload", Path.Combine(s_photos, "arrows"), "arrows");
+        var job = await app.EndAsync(await app.SubmitAsync("""
+            { "kind": "batch", "name": "many", "query": "select n, image from (from arrows limit 1), range(1050) t(n) order by n" }
+            """));
+        await using var tab = await site.OpenAsync($"/jobs/{job.Id}", app: app);
+
+        for (var shown = 200; shown <= 1000; shown += 200)
+        {
+            await Assertions.Expect(tab.Labelled("Photos").Locator("img")).ToHaveCountAsync(shown);
+            await tab.Button("Show more photos").ClickAsync();
+        }
+
+        await Assertions.Expect(tab.Labelled("Photos").Locator("figcaption")).ToHaveTextAsync(Enumerable.Range(0, 1050).Select(n => $"{n}"));
+        Assert.Equal(0, await tab.Button("Show more photos").CountAsync());
+    }
+
     /// <summary>Runs a command in the repository against an app.</summary>
     internal static async Task PipelineAsync(RunningApp app, params string[] arguments) => (await PipelineCommand.RunAsync(Repository.Root,
     [

@@ -32,6 +32,24 @@ public sealed class LayoutTests
         Assert.Equal((hosts, hosts > 1, 0), (layout.Hosts, layout.InnerSteps > 1, 100 % layout.InnerSteps));
     }
 
+    [Theory]
+    [InlineData(512, 512, 1024)]
+    [InlineData(8192, 1024, 1024)]
+    public async Task Measure_TimesTheWholeGrid_UpToAMillionCells(int rows, int sampleRows, int sampleColumns)
+    {
+        var (grid, samples) = ((await ReadAsync(rows, Auto)).Plan.Grid!, new List<(int, int)>());
+
+        ComputeCost.Measure(grid with { CreateSample = Create }, steps: 1);
+
+        Assert.Equal((sampleRows, sampleColumns), Assert.Single(samples));
+
+        SimulationProgram Create(int down, int across)
+        {
+            samples.Add((down, across));
+            return grid.CreateSample(16, 32);
+        }
+    }
+
     [Fact]
     public async Task Smallest_GridBeyondAnInstance_IsRefusedWithTheHostsThatWouldDo()
     {
