@@ -16,8 +16,7 @@ internal sealed record SuiteSettings(QuerySuite Suite, string? TaskSize, int Rou
           PIPELINE_SUITE_TIMEOUT    seconds after which a job is cancelled and its query fails; default: 1800
           PIPELINE_SPARK_PYTHON     a Python with pyspark, to run Spark too
 
-        For TPC-H, generate the tables with dbgen; for TPC-DS, with dsdgen. Convert them to Parquet with DECIMAL and DATE columns.
-        DuckDB's extensions tpch and tpcds have the queries.
+        tests/Pipeline.Benchmarks/Queries/tpc.py writes such a folder for TPC-H or TPC-DS.
         """;
 
     /// <summary>Reads the environment; null if it names no folder.</summary>
