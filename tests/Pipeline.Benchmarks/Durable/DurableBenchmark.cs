@@ -50,22 +50,22 @@ internal sealed class DurableBenchmark : IBenchmark
         var start = seconds[Start] * 1e3;
         var costs = new[] { s_thousand, s_tenThousand, s_hundredThousand }.Select(fan => (Size: fan.Arguments[0], Microseconds: 1e6 / PerSecond(fan))).ToArray();
 
-        var table = new MarkdownTable("measured", "Pipeline", "SQLite, a commit a step", "SQLite, a commit for 256", "tasks, nothing kept", "official host ¹", "goal")
-            .Row("fan-out of 10,000, activities/s", Text(fanOut), Text(sqlite), Text(grouped), Text(tasks), "50", "≥ 3,000")
-            .Row("its peak memory, MB", Text(peaks.Max()), "", "", "", "", "< 400");
+        var table = new MarkdownTable(
+                "measured", "Pipeline", "SQLite, a commit a step", "SQLite, a commit for 256", "tasks, nothing kept", "goal")
+            .Row("fan-out of 10,000, activities/s", Text(fanOut), Text(sqlite), Text(grouped), Text(tasks), "≥ 3,000")
+            .Row("its peak memory, MB", Text(peaks.Max()), "", "", "", "< 400");
         foreach (var (size, cost) in costs)
         {
-            table.Row($"an activity in a fan-out of {Text(size)}, µs", Text(cost), Text(1e6 / sqlite), Text(1e6 / grouped), Text(1e6 / tasks), "20,000", "flat");
+            table.Row($"an activity in a fan-out of {Text(size)}, µs", Text(cost), Text(1e6 / sqlite), Text(1e6 / grouped), Text(1e6 / tasks), "flat");
         }
 
         table
-            .Row("chain of 1,000, activities/s", Text(chain), Text(sqlite), "", "", "38", "≥ 1,000")
-            .Row("1,000 instances of 5 steps, steps/s", Text(steps), Text(sqlite), Text(grouped), Text(tasks), "", "≥ 3,000")
-            .Row("serve, start to first answer, ms", Text(start), "", "", "", "", "< 1,500")
+            .Row("chain of 1,000, activities/s", Text(chain), Text(sqlite), "", "", "≥ 1,000")
+            .Row("1,000 instances of 5 steps, steps/s", Text(steps), Text(sqlite), Text(grouped), Text(tasks), "≥ 3,000")
+            .Row("serve, start to first answer, ms", Text(start), "", "", "", "< 1,500")
             .WriteTo(run.Output);
         run.Output.WriteLine();
         run.Output.WriteLine($"Medians of {peaks.Count} (of one for 1,000 and 100,000), each in a process of its own after a warm-up. In Pipeline as in SQLite a commit counts when it is on the disk.");
-        run.Output.WriteLine("¹ Functions host 4.1037 with Azure Storage on Azurite, measured earlier on 2 cores: fan-out of 1,000, chain of 100. Netherite's published figure is 2,000/s an instance.");
 
         var figures = new Figures();
         figures.Add("fanout_per_s", fanOut);

@@ -23,7 +23,7 @@ internal sealed class ClimateBenchmark : IBenchmark
         var (steps, rounds) = run.Quick ? (1_440, 1) : (3_360, 3);
         var (figures, samples) = (new Figures(), new Samples());
         var table = new MarkdownTable(
-            "two members", $"{Rows} × {2 * Rows} cells, s", "speedup", "with 'auto' hosts", "the sample, s", "share of one member's time");
+            "two members", "one host, s", "two hosts, s", "speedup", "with 'auto' hosts", "the sample, s", "share of one member's time");
         var transports = new Dictionary<string, Dictionary<string, string>>();
         await using var redis = new RedisServer();
         if (RedisServer.Program is null)
@@ -40,26 +40,25 @@ internal sealed class ClimateBenchmark : IBenchmark
         transports["blobs"] = new() { ["PipelineExchange"] = "blobs" };
         foreach (var (transport, settings) in transports) await MeasureAsync(transport, members: 2, settings);
         await MeasureAsync("one", members: 1, []);
-        table.Row("(one member)", Figures.Number(samples["one large"]), "1", "", Figures.Number(samples["one sample"]), "1");
         foreach (var transport in transports.Keys) Compare(transport);
         if (MeasureMpi(steps / 10, rounds, run.Output) is { } mpi)
         {
-            table.Row("C on Open MPI over TCP, its loop alone", "", Figures.Number(mpi), "", "", "");
+            table.Row("C on Open MPI over TCP, its loop alone", "", "", Figures.Number(mpi), "", "", "");
             figures.Add("mpi_speedup", mpi);
-            figures.Add("direct_vs_mpi", samples["one large"] / samples["direct large"] / mpi);
+            figures.Add("direct_vs_mpi", samples["direct speedup"] / mpi);
         }
 
         table.WriteTo(run.Output);
-        run.Output.WriteLine($"{Figures.Readable(steps)} steps with a host on each member, and 'auto' inner steps: medians of {rounds}. "
-            + "The last three columns are from one run.");
+        run.Output.WriteLine($"{Figures.Readable(steps)} steps of {Rows} × {2 * Rows} cells with 'auto' inner steps, on one host and on "
+            + $"two in turn: medians of {rounds}. The last three columns are from one run.");
         return figures;
 
         void Compare(string transport)
         {
-            var (large, sample) = (samples[$"{transport} large"], samples[$"{transport} sample"]);
-            var (speedup, share) = (samples["one large"] / large, sample / samples["one sample"]);
-            var automatic = samples["one large"] / samples[$"{transport} auto"];
-            table.Row([transport, .. new[] { large, speedup, automatic, sample, share }.Select(Figures.Number)]);
+            var (alone, both, sample) = (samples[$"{transport} alone"], samples[$"{transport} both"], samples[$"{transport} sample"]);
+            var (speedup, share) = (samples[$"{transport} speedup"], sample / samples["one sample"]);
+            var automatic = alone / samples[$"{transport} auto"];
+            table.Row([transport, .. new[] { alone, both, speedup, automatic, sample, share }.Select(Figures.Number)]);
             figures.Add($"{transport}_speedup", speedup);
             figures.Add($"{transport}_auto_speedup", automatic);
             figures.Add($"{transport}_sample", share);
@@ -73,24 +72,40 @@ internal sealed class ClimateBenchmark : IBenchmark
             if (members > 1) await cluster.AddAsync("second", "tasks", storage, 1, cancellationToken, settings);
             var sample = await File.ReadAllTextAsync(SamplesFolder.Find("climate", "mountain.json"), cancellationToken);
             await LocalCluster.RunAsync(client, Spec(rows: 64, steps: 100, members, innerSteps: 1), cancellationToken);
-            for (var round = 0; round < rounds; round++) await TimeAsync("large", Spec(Rows, steps, members, "auto"));
-            if (members > 1) await TimeAsync("auto", Spec(Rows, steps, "auto", "auto"));
+            if (members > 1) await TimeLargeGridAsync();
             await TimeAsync("sample", sample);
 
-            async Task TimeAsync(string kind, string spec)
+            // In turn, as the peer is measured, so that a change in the machine's speed falls on both layouts.
+            async Task TimeLargeGridAsync()
+            {
+                for (var round = 0; round < rounds; round++)
+                {
+                    var alone = await TimeAsync("alone", Spec(Rows, steps, hosts: 1, "auto"));
+                    samples.Add($"{name} speedup", alone / await TimeAsync("both", Spec(Rows, steps, hosts: 2, "auto")));
+                }
+
+                await TimeAsync("auto", Spec(Rows, steps, "auto", "auto"));
+            }
+
+            async Task<double> TimeAsync(string kind, string spec)
             {
                 var (job, seconds) = await LocalCluster.RunAsync(client, spec, cancellationToken);
                 samples.Add($"{name} {kind}", seconds);
                 await Console.Error.WriteLineAsync($"{name}, {kind}: {Figures.Number(seconds)} s. "
                     + string.Join(' ', [.. job.Output!.Warnings!, .. job.Output.Statistics.Select(one => $"{one.Key}={one.Value}")]));
+                return seconds;
             }
         }
     }
 
+    // Each host has one rank, as in the peer. The default of two ranks would slow down the run on one core, and so inflate the speedup.
     private static string Spec(int rows, int steps, JsonNode hosts, JsonNode innerSteps) => $$"""
         { "kind": "simulation", "name": "mountain", "program": "shallow-water", "parameters": { "rows": {{rows}}, "columns": {{2 * rows}} },
-          "steps": {{steps}}, "hosts": {{hosts.ToJsonString()}}, "innerSteps": {{innerSteps.ToJsonString()}}, "outputs": { "every": 480 } }
+          "steps": {{steps}}, "hosts": {{hosts.ToJsonString()}}, {{RanksField(hosts)}} "innerSteps": {{innerSteps.ToJsonString()}},
+          "outputs": { "every": 480 } }
         """;
+
+    private static string RanksField(JsonNode hosts) => hosts.AsValue().TryGetValue(out int count) ? $"\"ranks\": {count}," : "";
 
     private static double? MeasureMpi(int steps, int rounds, TextWriter output)
     {
