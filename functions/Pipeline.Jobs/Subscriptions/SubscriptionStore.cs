@@ -147,7 +147,11 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
             var (spec, _) = await jobs.ExpandAsync(jobs.Read(json), cancellationToken);
             var use = jobs.KindOf(spec).Use(spec, subscription.Path);
             if (spec.Kind == WorkflowSpec.Kind)
-                use = WorkflowGraph.Of(spec, jobs).Use(use.By);
+            {
+                var graph = WorkflowGraph.Of(spec, jobs);
+                use = graph.Use(use.By) with { LeavesBy = graph.Destinations() };
+            }
+
             // Changes to a table behind a connection are not seen.
             var reads = use.InputDatasets.Where(dataset => !ConnectedName.Is(dataset)).Distinct();
             return subscription with

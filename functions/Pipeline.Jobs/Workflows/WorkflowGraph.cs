@@ -20,6 +20,13 @@ internal sealed record WorkflowGraph(WorkflowSpec Spec, IReadOnlyList<StepJob> J
             IsPrivate = Used.Any(use => use.IsPrivate),
         };
 
+    /// <summary>Where the steps send rows outside the app. <see cref="Use"/> leaves those destinations out.</summary>
+    public List<string> Destinations()
+    {
+        Nesting.EnsureStack();
+        return [.. Jobs.SelectMany(job => job.Nested?.Destinations() ?? job.Use.LeavesBy).Distinct()];
+    }
+
     // The runs of a backfill are alike, and each is admitted when it starts.
     private IEnumerable<DataUse> Used => (Spec.IsBackfill ? Jobs.Take(1) : Jobs).Select(job => job.Use);
 

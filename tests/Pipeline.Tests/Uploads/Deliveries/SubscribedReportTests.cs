@@ -49,6 +49,27 @@ public sealed class SubscribedReportTests(SharedCluster shared) : IClassFixture<
     }
 
     [Fact]
+    public async Task Workbook_OfAWorkflowsStep_IsRenewedOnceForARejectedFile()
+    {
+        var folder = new DeliveryFolder(_cluster, "kiosks");
+        await folder.DeliverAsync("1.csv", "shop,amount\nn,10\n");
+        await _session.RunAsync("create materialized view takings as select sum(amount) as total from kiosks");
+        Assert.Equal(new Reply.Done(), await _session.SendAsync(HttpMethod.Put, "subscriptions/flow", """
+            { "kind": "workflow", "name": "flow", "steps": { "out": { "kind": "batch", "query": "copy takings to 'lake:step.xlsx'" } } }
+            """));
+        await Create<UploadManifests>(0).WriteAsync("takings", default);
+        await folder.RunSubscriptionsAsync();
+        Assert.Single(await JobsAsync("flow"));
+
+        await folder.DeliverAsync("2.csv", "shop,total\ns,2\n");
+        for (var round = 0; round < 3; round++) await folder.RunSubscriptionsAsync();
+
+        Assert.Equal(2, (await JobsAsync("flow")).Count);
+        using var workbook = new XLWorkbook(Path.Combine(_cluster.Lake, "step.xlsx"));
+        Assert.Equal("Warnings", workbook.Worksheets.First().Name);
+    }
+
+    [Fact]
     public async Task Refresh_WhileAnotherRuns_StartsAfterIt()
     {
         var folder = new DeliveryFolder(_cluster, "feed");
