@@ -8,7 +8,7 @@ using Pipeline.Storage;
 namespace Pipeline.DataLineage;
 
 /// <summary>The lineage in the specs of schedules, of recent jobs, and of the job that last wrote each node.</summary>
-internal sealed class JobLineage(JobService jobs, ScheduleService schedules, DurableTaskClient client)
+internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IObjectStore store, DurableTaskClient client)
 {
     private const int RecentJobs = 200;
     private const int ParallelReads = 8;
@@ -37,16 +37,51 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, Dur
         }
 
         var seen = new HashSet<string>();
-        // The steps of a workflow are listed as jobs of their own.
-        foreach (var job in recent.Where(job => job.Kind != WorkflowSpec.Kind && job.Status != JobStatus.Canceled))
+        foreach (var job in recent.Where(IsRun))
         {
             // A DROP that was refused has left its table as it was.
             var writes = usesOf[job.Id]
                 .FindAll(use => job.Status != JobStatus.Failed || use.Action?.StartsWith("DROP", StringComparison.Ordinal) != true);
             foreach (var (use, id) in Outputs(writes).Where(output => seen.Add(output.Id))) AddRun(graph, use, id, job);
+            AddExports(graph, writes, job);
         }
 
-        foreach (var schedule in (await schedules.ListAsync(client, ct)).Schedules) await AddScheduleAsync(graph, schedule, ct);
+        var scheduled = new List<(ScheduleView Schedule, List<DataUse> Uses)>();
+        foreach (var schedule in (await schedules.ListAsync(client, ct)).Schedules)
+            scheduled.Add((schedule, await UsesAsync(schedule, ct)));
+        if (recent.Count == RecentJobs)
+        {
+            var exporting = scheduled.Where(one => one.Uses.Exists(use => use.LeavesBy.Count > 0));
+            await AddOlderExportsAsync(graph, exporting.Select(one => one.Schedule.Last?.JobId).OfType<string>(), listed.Keys, seen, ct);
+        }
+
+        foreach (var (schedule, scheduledUses) in scheduled) AddSchedule(graph, schedule, scheduledUses);
+    }
+
+    // The steps of a workflow are listed as jobs of their own.
+    private static bool IsRun(JobView job) => job.Kind != WorkflowSpec.Kind && job.Status != JobStatus.Canceled;
+
+    // Jobs come newest first.
+    private static void AddExports(LineageGraph graph, List<DataUse> uses, JobView job)
+    {
+        foreach (var (_, id) in Outputs(uses).Where(output => job.Status == JobStatus.Completed && graph[output.Id].Kind == "external"))
+            graph[id] = graph[id] with { ExportedBy = graph[id].ExportedBy ?? job.Id };
+    }
+
+    // Only for what is outside the app: tables have their own record of their last write.
+    private async Task AddOlderExportsAsync(
+        LineageGraph graph, IEnumerable<string> scheduled, IEnumerable<string> recent, HashSet<string> seen, CancellationToken ct)
+    {
+        var standing = new StandingExports(jobs, store, client);
+        var ids = scheduled.Union(await standing.ListSubscribedAsync(ct)).Except(recent).ToList();
+        var runs = (await Concurrent.SelectAsync(ids, id => standing.FindRunsAsync(id, ct), ct)).SelectMany(found => found);
+        foreach (var job in runs.Where(IsRun).OrderByDescending(job => job.CreatedAt))
+        {
+            var uses = await CachedUsesAsync(job, ct);
+            foreach (var (use, id) in Outputs(uses).Where(output => graph[output.Id].Kind == "external" && seen.Add(output.Id)))
+                AddRun(graph, use, id, job);
+            AddExports(graph, uses, job);
+        }
     }
 
     private static IEnumerable<(DataUse Use, string Id)> Outputs(List<DataUse> uses) =>
@@ -75,13 +110,8 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, Dur
         Connect(graph, use, id);
     }
 
-    private async Task AddScheduleAsync(LineageGraph graph, ScheduleView schedule, CancellationToken ct)
+    private static void AddSchedule(LineageGraph graph, ScheduleView schedule, List<DataUse> uses)
     {
-        var uses = await UsesAsync(async () =>
-        {
-            var json = JsonSerializer.SerializeToUtf8Bytes((await schedules.GetAsync(client, schedule.Name, ct)).Spec);
-            return (await jobs.ExpandAsync(jobs.Read(json), ct, isStep: true)).Spec;
-        });
         foreach (var (use, id) in Outputs(uses))
         {
             Connect(graph, use, id);
@@ -106,6 +136,12 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, Dur
         }
         return uses;
     }
+
+    private Task<List<DataUse>> UsesAsync(ScheduleView schedule, CancellationToken ct) => UsesAsync(async () =>
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes((await schedules.GetAsync(client, schedule.Name, ct)).Spec);
+        return (await jobs.ExpandAsync(jobs.Read(json), ct, isStep: true)).Spec;
+    });
 
     private Task<List<DataUse>> UsesAsync(string jobId, CancellationToken ct) =>
         UsesAsync(async () => jobs.Read(await jobs.GetSpecAsync(jobId, ct)).Spec);

@@ -25,7 +25,7 @@ public sealed class LineageFunctions(
         var graph = new LineageGraph();
         var catalog = datasets.ForStatement();
         await new StoredLineage(catalog, models, streams).AddToAsync(graph, cancellationToken);
-        await new JobLineage(jobs, schedules, client).AddToAsync(graph, cancellationToken);
+        await new JobLineage(jobs, schedules, datasets.Store, client).AddToAsync(graph, cancellationToken);
         graph.AddFreshness(await new FreshnessMonitor(datasets, schedules.Time).ReadAsync(cancellationToken));
         graph.Retain([.. await datasets.Access.FilterAsync(graph.Ids, id => id, cancellationToken)]);
         var health = new LineageHealth(catalog);

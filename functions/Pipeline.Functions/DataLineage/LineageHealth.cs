@@ -6,11 +6,13 @@ namespace Pipeline.DataLineage;
 /// <summary>Gives the nodes of a lineage the health that queries and the API report.</summary>
 internal sealed class LineageHealth(DatasetCatalog datasets)
 {
+    private const string SourceChanged = "A source has changed since the export.";
+
     private readonly TableHealth _health = new(datasets);
 
     public async Task<LineageNode> AddToAsync(LineageNode node, CancellationToken ct)
     {
-        if (node is { Kind: "external", State: LineageState.Unknown, JobId: { } job }) return await OfExportAsync(node, job, ct);
+        if (node.ExportedBy is { } job) return await OfExportAsync(node, job, ct);
         if (node.Id != DataUse.Dataset(node.Name) || node is { State: LineageState.Missing } or { Kind: "external" }) return node;
         return await WithIssuesAsync(node, await _health.FindThroughViewsAsync(node.Name, ct), ct);
     }
@@ -31,16 +33,30 @@ internal sealed class LineageHealth(DatasetCatalog datasets)
         try
         {
             if (await ExportState.FindAsync(datasets.Store, jobId, ct) is not { } export) return node;
-            if (ExportDownload.IsInRole) node = node with { Artifact = export.Written?.Name() };
-            if (export.Reads.Count == 0) return node;
-            var (issues, hasChanged) = await _health.CheckExportAsync(export, ct);
-            if (hasChanged == true) node = node with { State = LineageState.Stale, Detail = "A source has changed since the export." };
-            else if (hasChanged == false) node = node with { State = LineageState.Fresh };
-            return await WithIssuesAsync(node, issues, ct);
+            // A later job that has failed, or that still runs, has given the node its state.
+            var hasState = node.State != LineageState.Unknown;
+            if (export.Written is { } version)
+            {
+                if (await new ExportedFileCheck(datasets).FindDoubtAsync(version, ct) is var (state, detail))
+                    return hasState ? node : node with { State = state, Detail = detail };
+                if (ExportDownload.IsInRole) node = node with { Download = new LineageDownload(jobId, version.Name()) };
+            }
+
+            return hasState || export.Reads.Count == 0 ? node : await WithSourcesAsync(node, export, ct);
         }
         catch (StorageException e) when (!e.IsUnavailable)
         {
             return node; // The node of the table that cannot be read has the reason.
         }
+    }
+
+    private async Task<LineageNode> WithSourcesAsync(LineageNode node, ExportState export, CancellationToken ct)
+    {
+        var (issues, hasChanged) = await _health.CheckExportAsync(export, ct);
+        if (hasChanged != true)
+            return await WithIssuesAsync(hasChanged is null ? node : node with { State = LineageState.Fresh }, issues, ct);
+        node = await WithIssuesAsync(node with { State = LineageState.Stale, Detail = SourceChanged }, issues, ct);
+        // A worse state must not hide that the file also lacks the latest rows.
+        return node.Detail == SourceChanged ? node : node with { Detail = $"{SourceChanged} {node.Detail}" };
     }
 }

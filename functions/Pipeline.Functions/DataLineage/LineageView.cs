@@ -31,8 +31,8 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
     /// <summary>The latest job that writes it, if that is known.</summary>
     public string? JobId { get; init; }
 
-    /// <summary>For an exported file, its name among the artifacts of that job; absent if the user's role allows no download.</summary>
-    public string? Artifact { get; init; }
+    /// <summary>Where an exported file can be downloaded; absent if the file has changed, or the user's role allows no download.</summary>
+    public LineageDownload? Download { get; init; }
 
     /// <summary>The names of the schedules that write it; absent for none.</summary>
     public IReadOnlyList<string>? Schedules { get; init; }
@@ -42,7 +42,15 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
 
     /// <summary>Whether it records the periods that it has read, so that a newer input need not make it stale.</summary>
     internal bool HasPeriods { get; init; }
+
+    /// <summary>For a node outside the app, the last job that has completed writing to it.</summary>
+    internal string? ExportedBy { get; init; }
 }
+
+/// <summary>An exported file as an artifact of its job.</summary>
+/// <param name="JobId">The job that wrote the file. A later job may have failed, or still run.</param>
+/// <param name="Artifact">The file's name without its folders.</param>
+internal sealed record LineageDownload(string JobId, string Artifact);
 
 /// <summary>How a node of the lineage stands.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<LineageState>))]

@@ -6,8 +6,6 @@ namespace Pipeline.Jobs;
 /// <summary>Reads the file of a COPY TO back through its connection. The app keeps no copy, which an erasure could not search.</summary>
 internal sealed class ExportDownload(DatasetCatalog datasets)
 {
-    private const int RangeBytes = 4 << 20;
-
     /// <summary>Whether the caller has the role for downloads. An exported file has the rows of datasets.</summary>
     public static bool IsInRole => Caller.Current?.Has(Role.Analyst) != false;
 
@@ -26,12 +24,11 @@ internal sealed class ExportDownload(DatasetCatalog datasets)
         var file = version.File;
         // The right to see the job is not enough: S3 reports the ETag after the upload, when another export may have replaced the file.
         await datasets.Access.EnsureAsync(DataUse.Dataset($"{file}"), Privilege.Select, ct);
-        var connections = datasets.Connections ?? throw new StorageException("This app has no connections.");
-        var (store, container, prefix) = connections.Get(file.Connection);
-        var found = await store.FindAsync(container, prefix + file.Table, ct) ?? throw Outdated("deleted or moved");
-        return found.ETag == version.ETag ? new ObjectStream(store, found, RangeBytes) : throw Outdated("modified or replaced");
+        var exports = new ConnectionExports(datasets);
+        var found = await exports.FindAsync(file, ct) ?? throw Outdated("deleted or moved");
+        return found.ETag == version.ETag ? exports.Open(file, found) : throw Outdated("modified or replaced");
 
         ConflictException Outdated(string change) =>
-            new($"'{file}' was {change} after job '{jobId}' wrote it. Run the job again to export the current rows.");
+            new($"'{file}' was {change} after job '{jobId}' wrote it. A submitter can run the job again, for the current rows.");
     }
 }

@@ -56,7 +56,8 @@ internal sealed class DurableBenchmark : IBenchmark
             .Row("its peak memory, MB", Text(peaks.Max()), "", "", "", "< 400");
         foreach (var (size, cost) in costs)
         {
-            table.Row($"an activity in a fan-out of {Text(size)}, µs", Text(cost), Text(1e6 / sqlite), Text(1e6 / grouped), Text(1e6 / tasks), "flat");
+            table.Row($"an activity in a fan-out of {Text(size)}, µs",
+                Text(cost), Text(1e6 / sqlite), Text(1e6 / grouped), Text(1e6 / tasks), "flat");
         }
 
         table

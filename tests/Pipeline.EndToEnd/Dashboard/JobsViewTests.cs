@@ -52,7 +52,7 @@ public sealed class JobsViewTests(DashboardSite site)
             await tab.LooksRightAsync("workflow");
 
             await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "no-duplicates" }).ClickAsync();
-            await tab.SeesAsync("1 rows · 1 columns");
+            await tab.SeesAsync("1 row · 1 column");
         }
         // Other tests list the app's jobs.
         (await app.Http.DeleteAsync(new Uri($"api/jobs/{id}?purge=1", UriKind.Relative))).EnsureSuccessStatusCode();

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Microsoft.Playwright;
 using Pipeline.DataLineage;
 using Pipeline.EndToEnd.Fixtures;
 
@@ -71,23 +72,38 @@ public sealed class LineageViewTests(DashboardSite site)
                 ["PipelineConnections:reports:directory"] = reports.FullName,
                 ["PipelineConnections:reports:writable"] = "true",
             });
-            await app.ExecuteAsync("create table sales as from range(3)", "copy sales to 'reports:März #1.xlsx'");
+            const string Export = "copy sales to 'reports:März #1.xlsx'", Button = "Download the file reports:März #1.xlsx";
+            await app.ExecuteAsync("create table sales as from range(3)", Export, "copy sales to 'reports:a/long/way/down/to/other.csv'");
             await using var tab = await site.OpenAsync("/datasets/sales", app: app);
+            await AssertDownloadAsync();
 
-            foreach (var page in (string[])["/datasets/sales", "/", "/lineage"])
+            await tab.GoAsync("/");
+            await tab.SeesAsync("Latest results");
+            await AssertDownloadAsync();
+            await tab.Link("export sales").Last.ClickAsync();
+            await tab.SeesAsync("Exported file");
+            await AssertDownloadAsync();
+            Assert.Equal(0, await tab.Labelled("Download all rows").CountAsync());
+            await tab.LooksRightAsync("job-export");
+
+            await tab.GoAsync("/lineage");
+            await Assertions.Expect(tab.Page.Locator(".node .title").Filter(new() { HasText = "to/other.csv" })).ToHaveCountAsync(1);
+            // The page still has the first job's download.
+            await app.ExecuteAsync("insert into sales values (7)", Export);
+            await AssertDownloadAsync();
+            await tab.LooksRightAsync("lineage-export");
+
+            await File.WriteAllTextAsync(workbook, "edited");
+            await tab.GoAsync("/datasets/sales");
+            await DashboardPage.SeesAsync(tab.Labelled("Feeds").GetByText("Unknown"));
+            Assert.Equal(0, await tab.Button(Button).CountAsync());
+
+            async Task AssertDownloadAsync()
             {
-                await tab.GoAsync(page);
-                var download = await tab.DownloadAsync("Download März #1.xlsx");
+                var download = await tab.DownloadAsync(Button);
                 Assert.Equal("März #1.xlsx", download.SuggestedFilename);
                 Assert.Equal(await File.ReadAllBytesAsync(workbook), await File.ReadAllBytesAsync(await download.PathAsync()));
             }
-
-            await tab.Link("the file reports:März #1.xlsx: external, Fresh").ClickAsync();
-            await tab.SeesAsync("What feeds the file");
-            await tab.LooksRightAsync("lineage-export");
-            await File.WriteAllTextAsync(workbook, "edited");
-            await tab.Button("Download März #1.xlsx").First.ClickAsync();
-            await tab.SeesAsync("was modified or replaced after job");
         }
         finally
         {

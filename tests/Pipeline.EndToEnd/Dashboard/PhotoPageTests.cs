@@ -86,7 +86,8 @@ public sealed class PhotoPageTests(DashboardSite site)
             await tab.Button("Show more photos").ClickAsync();
         }
 
-        await Assertions.Expect(tab.Labelled("Photos").Locator("figcaption")).ToHaveTextAsync(Enumerable.Range(0, 1050).Select(n => $"{n}"));
+        var captions = tab.Labelled("Photos").Locator("figcaption");
+        await Assertions.Expect(captions).ToHaveTextAsync(Enumerable.Range(0, 1050).Select(n => $"{n}"));
         Assert.Equal(0, await tab.Button("Show more photos").CountAsync());
     }
 

@@ -16,7 +16,7 @@ public sealed class ExportDownloadTests(TeamApp app) : IClassFixture<TeamApp>
     {
         await ExportAsync(job, source, path);
 
-        var name = await ArtifactOfAsync("analyst", path);
+        var name = (await NodeOfAsync("analyst", path)).Download?.Artifact;
         var records = await app.RecordsOfAsync(async () => Assert.Equal("id\r\n1\r\n", await DownloadAsync("analyst", job, name!, OK)));
 
         Assert.Equal(Path.GetFileName(path), name);
@@ -24,17 +24,38 @@ public sealed class ExportDownloadTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
-    public async Task Download_OfAFileThatHasChanged_IsRefused()
+    public async Task Download_OfAFileThatHasChanged_IsRefused_AndTheFileIsNoLongerFresh()
     {
         await ExportAsync("first", "staff", "shared.csv");
-        await ExportAsync("second", "(select 2 as id)", "shared.csv");
+        await ExportAsync("second", "(select id + 1 as id from staff)", "shared.csv");
 
         Assert.Contains("modified or replaced", await DownloadAsync("analyst", "first", "shared.csv", Conflict));
         Assert.Equal("id\r\n2\r\n", await DownloadAsync("analyst", "second", "shared.csv", OK));
+        Assert.True(await NodeOfAsync("analyst", "shared.csv") is { State: LineageState.Fresh, Download.JobId: "second" });
         await File.AppendAllTextAsync(Path.Combine(app.Lake, "shared.csv"), "3\r\n");
         Assert.Contains("modified or replaced", await DownloadAsync("analyst", "second", "shared.csv", Conflict));
+        Assert.True(await NodeOfAsync("analyst", "shared.csv") is { State: LineageState.Unknown, Download: null, Detail: not null });
         File.Delete(Path.Combine(app.Lake, "shared.csv"));
         Assert.Contains("deleted or moved", await DownloadAsync("analyst", "second", "shared.csv", Conflict));
+        Assert.True(await NodeOfAsync("analyst", "shared.csv") is { State: LineageState.Missing, Download: null });
+    }
+
+    [Fact]
+    public async Task Export_ThatFails_LeavesTheDownloadOfTheEarlierFile()
+    {
+        await ExportAsync("good", "staff", "kept.csv");
+
+        await FailAsync("bad", "(select ('x' || id)::int from staff)", "kept.csv");
+
+        Assert.True(await NodeOfAsync("analyst", "kept.csv") is { State: LineageState.Failed, JobId: "bad", Download.JobId: "good" });
+    }
+
+    [Fact]
+    public async Task Export_ToAFolder_SaysSo()
+    {
+        Directory.CreateDirectory(Path.Combine(app.Lake, "folder.csv"));
+
+        Assert.Contains("'folder.csv' is a folder", await FailAsync("folder", "staff", "folder.csv"));
     }
 
     [Fact]
@@ -51,7 +72,7 @@ public sealed class ExportDownloadTests(TeamApp app) : IClassFixture<TeamApp>
     {
         await ExportAsync("forRoles", "staff", "roles.csv");
 
-        Assert.Null(await ArtifactOfAsync("reader", "roles.csv"));
+        Assert.Null((await NodeOfAsync("reader", "roles.csv")).Download);
         Assert.Contains("requires the role Analyst", await DownloadAsync("reader", "forRoles", "roles.csv", Forbidden));
     }
 
@@ -114,12 +135,18 @@ public sealed class ExportDownloadTests(TeamApp app) : IClassFixture<TeamApp>
         await app.CompletedAsync(job);
     }
 
+    private async Task<string> FailAsync(string job, string source, string path)
+    {
+        await app.SendAsync("submitter", $"POST jobs?id={job}", Accepted, SpecOf(source, path));
+        return (await Poll.UntilAsync(() => app.ReadAsync<JobView>($"jobs/{job}"), one => one.Status == JobStatus.Failed)).Error!.Message;
+    }
+
     private Task<string> DownloadAsync(string user, string job, string name, HttpStatusCode expected) =>
         app.SendAsync(user, $"GET jobs/{job}/artifacts/{Uri.EscapeDataString(name)}", expected);
 
-    private async Task<string?> ArtifactOfAsync(string user, string path)
+    private async Task<LineageNode> NodeOfAsync(string user, string path)
     {
         var lineage = JsonSerializer.Deserialize<LineageView>(await app.SendAsync(user, "GET lineage", OK), Responses.Json)!;
-        return lineage.Nodes.Single(node => node.Name == $"the file lake:{path}").Artifact;
+        return lineage.Nodes.Single(node => node.Name == $"the file lake:{path}");
     }
 }

@@ -3,6 +3,8 @@ namespace Pipeline.Storage;
 /// <summary>Writes files through the connections that an operator has made writable. A file appears whole, or not at all.</summary>
 internal sealed class ConnectionExports(DatasetCatalog catalog)
 {
+    private const int RangeBytes = 4 << 20;
+
     /// <exception cref="StorageException">The file may not be written.</exception>
     public async Task CheckAsync(ConnectedName file, CancellationToken ct)
     {
@@ -26,7 +28,20 @@ internal sealed class ConnectionExports(DatasetCatalog catalog)
     public async Task<ObjectInfo> WriteAsync(ConnectedName file, Stream content, CancellationToken ct)
     {
         await CheckAsync(file, ct);
-        var (store, container, prefix) = catalog.Connections!.Get(file.Connection);
+        var (store, container, prefix) = ConnectionOf(file);
         return await store.WriteAsync(container, prefix + file.Table, content, WriteCondition.None, ct);
     }
+
+    /// <summary>The current version of a file; null if there is none.</summary>
+    public Task<ObjectInfo?> FindAsync(ConnectedName file, CancellationToken ct)
+    {
+        var (store, container, prefix) = ConnectionOf(file);
+        return store.FindAsync(container, prefix + file.Table, ct);
+    }
+
+    /// <summary>Opens a version of a file. Reading fails if the file is replaced meanwhile.</summary>
+    public Stream Open(ConnectedName file, ObjectInfo version) => new ObjectStream(ConnectionOf(file).Store, version, RangeBytes);
+
+    private StorageConnection ConnectionOf(ConnectedName file) =>
+        (catalog.Connections ?? throw new StorageException("This app has no connections.")).Get(file.Connection);
 }

@@ -276,8 +276,8 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
     {
         CheckSpelling(container, path);
         if (Directory.Exists(file))
-            throw new InvalidObjectNameException(
-                $"'{path}' is not a valid object name in container '{container}': it is a folder that contains objects.");
+            throw new InvalidObjectNameException(IsOneContainer ? $"'{path}' is a folder. Choose another name for the file."
+                : $"'{path}' is not a valid object name in container '{container}': it is a folder that contains objects.");
 
         while (true)
         {

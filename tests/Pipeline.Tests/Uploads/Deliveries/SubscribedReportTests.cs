@@ -1,6 +1,7 @@
 using ClosedXML.Excel;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.DependencyInjection;
+using Pipeline.DataLineage;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
@@ -67,6 +68,23 @@ public sealed class SubscribedReportTests(SharedCluster shared) : IClassFixture<
         Assert.Equal(2, (await JobsAsync("flow")).Count);
         using var workbook = new XLWorkbook(Path.Combine(_cluster.Lake, "step.xlsx"));
         Assert.Equal("Warnings", workbook.Worksheets.First().Name);
+    }
+
+    [Fact]
+    public async Task File_ThatIsStaleAndDegraded_SaysBoth()
+    {
+        var folder = new DeliveryFolder(_cluster, "tills");
+        await folder.DeliverAsync("1.csv", "shop,amount\nn,1\n");
+        await _session.RunAsync("copy tills to 'lake:tills.csv'");
+        await folder.DeliverAsync("2.csv", "shop,amount\nn,2\n");
+        await folder.DeliverAsync("3.csv", "shop,total\nn,3\n");
+        _cluster.Clock.Advance(TableHealth.CachedFor);
+
+        var lineage = await folder.SendAsync<LineageView>(HttpMethod.Get, "lineage");
+
+        var file = lineage.Nodes.Single(node => node.Name == "the file lake:tills.csv");
+        Assert.Equal(LineageState.Degraded, file.State);
+        Assert.Matches("^A source has changed since the export.*not loaded", file.Detail);
     }
 
     [Fact]

@@ -1,9 +1,8 @@
 // Lists datasets, and reads tables and their definitions with the user's own rights.
 
-import { call, path, save } from "../api.js";
+import { call, path } from "../api.js";
 import { h } from "../dom.js";
 import { count } from "../format.js";
-import { act } from "./common.js";
 
 const MAX_ROWS = 1000;
 
@@ -53,9 +52,3 @@ export const nodeLink = node => {
   const hasPage = page && node.kind !== "external" && node.state !== "Missing";
   return hasPage ? h("a", { href: `#/${page}/${path(node.name)}` }, h("b", {}, node.name)) : h("span", {}, node.name);
 };
-
-/** The button that saves the file of an export's lineage node; false for other nodes. */
-export const exportDownload = ({ jobId, artifact }) => Boolean(artifact) && h("button", {
-  type: "button", class: "quiet", "aria-label": `Download ${artifact}`,
-  onclick: act(async () => save(artifact, await call(`api/jobs/${path(jobId, "artifacts", artifact)}`, { as: "blob" }))),
-}, "Download");

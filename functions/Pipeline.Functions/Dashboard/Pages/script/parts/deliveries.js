@@ -41,6 +41,8 @@ const exceptions = ({ periods, folders }) => folders
   .filter(({ cell }) => cell.state !== "loaded" && cell.state !== "none")
   .sort((a, b) => b.period.localeCompare(a.period));
 
+const lines = listed => listed.map(({ folder, period, cell }) => h("li", {}, describe(folder, period, cell)));
+
 /** Whether a table has had enough deliveries for a grid to tell something. */
 export const hasDeliveries = view =>
     Boolean(view) && (view.periods.length > 1 || view.folders.length > 1 || Boolean(view.earlier ?? view.later));
@@ -60,8 +62,9 @@ export const deliveriesCard = (view, show) => {
           Object.entries(STATES).filter(([state]) => present.has(state) && state !== "none").map(([state, { sign, text }]) =>
         h("span", {}, h("span", { class: className(state), "aria-hidden": "true" }, sign), ` ${text}`))),
       listed.length > 0 && h("ul", { class: "hint", "aria-label": "Exceptions" },
-        listed.slice(0, MAX_LISTED).map(({ folder, period, cell }) => h("li", {}, describe(folder, period, cell))),
-        listed.length > MAX_LISTED && h("li", {}, `and ${count(listed.length - MAX_LISTED)} more`)),
+        lines(listed.slice(0, MAX_LISTED))),
+      listed.length > MAX_LISTED && h("details", { class: "hint" }, h("summary", {}, `and ${count(listed.length - MAX_LISTED)} more`),
+        h("ul", {}, lines(listed.slice(MAX_LISTED)))),
       view.folderCount > view.folders.length
         && h("p", { class: "hint" }, `${count(view.folders.length)} of ${count(view.folderCount)} folders, those with exceptions first.`),
       view.undated > 0 && h("p", { class: "hint" }, `Not shown: ${plural(view.undated, "file")} without a ${view.basis} in the path.`)));

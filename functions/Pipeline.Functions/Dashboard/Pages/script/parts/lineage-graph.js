@@ -4,6 +4,7 @@ import { h, morph, s } from "../dom.js";
 import { ago } from "../format.js";
 import { Graph, layout } from "../vendor/dagre.js";
 import { toneOf } from "./common.js";
+import { isFile } from "./export.js";
 
 const WIDTH = 188, HEIGHT = 50, MARGIN = 16, TAIL = 5;
 const MIN_ZOOM = 0.05, READABLE_ZOOM = 0.7, MAX_ZOOM = 2, ZOOM_STEP = 1.3;
@@ -44,13 +45,23 @@ const shortened = name => {
   return text;
 };
 
+// Files differ in their names, which come after the connection and the folders.
+const shortenedPath = name => {
+  const whole = name.replace(/^the file /, "");
+  let text = whole;
+  for (let start = 1; pen.measureText(text).width > WIDTH - 20; start++) text = `…${whole.slice(start)}`;
+  return text;
+};
+
+const labelOf = node => isFile(node) ? shortenedPath(node.name) : shortened(node.name);
+
 const box = (node, { x, y }, isMarked) => {
   const summary = `${node.name}: ${node.kind}, ${node.state}`, transform = `translate(${x - WIDTH / 2} ${y - HEIGHT / 2})`;
   return s("a", { key: node.id, href: `#/lineage/${encodeURIComponent(node.id)}` },
     s("g", { class: `node ${toneOf(node.state)} ${isMarked ? "marked" : ""}`, transform, role: "img", "aria-label": summary },
       s("title", {}, [summary, node.updatedAt && `Updated ${ago(node.updatedAt)}`, node.detail].filter(Boolean).join("\n")),
       s("rect", { class: "box", width: WIDTH, height: HEIGHT, rx: 8 }),
-      s("text", { class: "title", x: 10, y: 21 }, shortened(node.name)),
+      s("text", { class: "title", x: 10, y: 21 }, labelOf(node)),
       s("text", { class: "count", x: 10, y: 39 }, node.state === "Unknown" ? node.kind : `${node.kind} · ${node.state}`)));
 };
 

@@ -3,8 +3,9 @@
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { ago, bytes, moment, plural } from "../format.js";
-import { aliasesOf, identifier, exportDownload, nodeLink } from "../parts/catalog.js";
+import { aliasesOf, identifier, nodeLink } from "../parts/catalog.js";
 import { act, card, confirm, empty, fault, head, pill, tabs, toast, toneOf } from "../parts/common.js";
+import { exportDownload } from "../parts/export.js";
 import { deliveriesCard, hasDeliveries } from "../parts/deliveries.js";
 import { completion, slug } from "../parts/job-form.js";
 import { loadOptionsCard } from "../parts/load-options.js";

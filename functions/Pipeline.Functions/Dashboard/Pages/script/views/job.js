@@ -2,9 +2,10 @@
 
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
-import { ago, bytes, compact, count, duration, moment } from "../format.js";
+import { ago, bytes, compact, count, duration, moment, plural } from "../format.js";
 import { act, bar, card, confirm, empty, facts, fault, hasEnded, head, pill, table, titleOf, toast } from "../parts/common.js";
 import { dag } from "../parts/dag.js";
+import { exportCard, isExport, loadExport } from "../parts/export.js";
 import { logLines, timeline } from "../parts/job-log.js";
 import { json, pretty } from "../parts/json.js";
 import { memberTasks } from "../parts/member-tasks.js";
@@ -110,11 +111,13 @@ export default async (root, context, { id }) => {
         job.kind !== "grid" && job.output?.warnings && card(job.kind === "evaluation" ? "Notes" : "Warnings", null,
           h("div", { class: "body" }, h("ul", { class: "hint" }, job.output.warnings.map(warning => h("li", {}, warning))))),
         driftCard(job.output?.drift),
+        known.result && isExport(job) && h("div", { key: "export" }, exportCard(known.file)),
         known.panel?.nodes(job),
         all && card("Plan", known.plan?.summary, dag(all, job.status, failedStage(job, all)), did(all), known.plan?.notes?.length ? h("div", { class: "body" }, h("ul", { class: "hint" }, known.plan.notes.map(note => h("li", {}, note)))) : null),
         h("div", { class: "columns", key: "outcome" },
           known.result && h("div", { key: "result" },
-              card("Result", `${count(known.result.rowCount)} rows · ${known.result.columns.length} columns`, stay(known.rows))),
+              card("Result", `${plural(known.result.rowCount, "row")} · ${plural(known.result.columns.length, "column")}`,
+                stay(known.rows))),
           job.tasks?.slowest.length ? h("div", { key: "slow", class: "half" }, slowest(job)) : null),
         known.log && timeline(known.log, hasEnded(job.status) ? Date.parse(job.updatedAt) : Date.now()),
         known.ran?.tasks.length > 0 && h("details", { class: "card", key: "members" },
@@ -162,7 +165,9 @@ export default async (root, context, { id }) => {
       await refreshMembers();
       if (job.output && !known.result) {
         const result = await ask(`${address}/result?top=${TOP}`);
-        const source = { ...ofJob(address, result, context.signal), showsLastColumns: hasScored(job) };
+        // The result of an export is its summary, which nobody should download in place of the file.
+        const source = isExport(job) ? {} : { ...ofJob(address, result, context.signal), showsLastColumns: hasScored(job) };
+        if (isExport(job)) known.file = await loadExport(id, context.signal);
         Object.assign(known, { result, rows: resultBody(`Result of ${job.name}`, job.name || job.id, result, source) });
         draw();
       }

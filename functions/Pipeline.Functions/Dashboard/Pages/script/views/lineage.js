@@ -3,8 +3,9 @@
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { ago, count, plural } from "../format.js";
-import { allDatasets, copiesToggle, exportDownload, nodeLink } from "../parts/catalog.js";
+import { allDatasets, copiesToggle, nodeLink } from "../parts/catalog.js";
 import { card, fault, head, message, pill, recordTable, searchField } from "../parts/common.js";
+import { exportDownload } from "../parts/export.js";
 import { noData } from "../parts/job-form.js";
 import { lineageGraph } from "../parts/lineage-graph.js";
 
@@ -44,7 +45,7 @@ export default (root, context, { id: focus }) => {
   const focusNote = () => {
     const node = all.find(one => one.id === focus);
     return h("p", { key: "focus" }, node ? ["What feeds ", nodeLink(node), ", and what it feeds. "] : `The lineage has no ${focus}. `,
-      node?.artifact && [exportDownload(node), " "],
+      node?.download && [exportDownload(node), " "],
       h("a", { href: "#/lineage" }, "Show all"));
   };
 

@@ -4,8 +4,9 @@ import { call, path } from "../api.js";
 import { h, morph } from "../dom.js";
 import { ago, count, moment, plural } from "../format.js";
 import { attention } from "../parts/attention.js";
-import { allDatasets, exportDownload, nodeLink } from "../parts/catalog.js";
+import { allDatasets, nodeLink } from "../parts/catalog.js";
 import { bar, card, fault, hasEnded, head, message, pill, titleOf } from "../parts/common.js";
+import { exportDownload, isExport, isFile } from "../parts/export.js";
 import { share, standing, tone } from "./jobs.js";
 
 const MAX_ITEMS = 8, MAX_AFFECTED = 5;
@@ -24,7 +25,8 @@ const affects = nodes => nodes.length > 0 && h("p", { class: "hint" }, "Also aff
 const problem = item => h("li", { key: item.key }, pill(item.state), h("div", { class: "plan" },
   h("p", { class: "actions spaced" }, item.node ? nodeLink(item.node) : h("a", { href: item.href }, h("b", {}, item.title)),
     h("span", { class: "hint" }, item.node?.kind.replace("dataset", "table") ?? item.subtitle),
-    item.state === "Failed" && item.jobId && h("a", { href: `#/jobs/${path(item.jobId)}` }, "Its job")),
+    (item.state === "Failed" || isFile(item.node)) && item.jobId && h("a", { href: `#/jobs/${path(item.jobId)}` }, "Its job"),
+    item.node && exportDownload(item.node)),
   item.reason && h("p", { class: "clamped" }, item.reason),
   h("p", {}, h("b", {}, "What to do: "), item.remedy), affects(item.affected)));
 
@@ -41,10 +43,14 @@ const result = (job, written) => h("li", { key: job.id }, pill(job.status), h("d
   h("p", { class: "hint" }, standing(job), " · ", h("span", { title: moment(job.updatedAt) }, ago(job.updatedAt)))));
 
 const latestResults = (jobs, nodes) => {
-  const written =
-      new Map(nodes.filter(node => node.jobId && node.state !== "Missing" && node.state !== "Unknown").map(node => [node.jobId, node]));
+  const isShown = node => isFile(node) || (node.state !== "Missing" && node.state !== "Unknown");
+  const written = new Map(nodes.filter(node => node.jobId && isShown(node)).map(node => [node.download?.jobId ?? node.jobId, node]));
+  // Exports of one table to several files have one title, but are different results.
+  const keyOf = job => isFile(written.get(job.id)) ? written.get(job.id).id : `${job.name}\n${titleOf(job)}`;
   const completed = jobs.filter(job => job.status === "Completed").sort((a, b) => b.updatedAt.localeCompare(a.updatedAt));
-  const newest = [...Map.groupBy(completed, job => `${job.name}\n${titleOf(job)}`).values()].map(([job]) => job).slice(0, MAX_ITEMS);
+  // An export whose file a later job has replaced is no longer a result.
+  const current = completed.filter(job => !isExport(job) || written.has(job.id) || nodes.length === 0);
+  const newest = [...Map.groupBy(current, keyOf).values()].map(([job]) => job).slice(0, MAX_ITEMS);
   return newest.length === 0 ? h("p", { class: "body hint" }, "No job has completed yet.")
     : list("Latest results", newest, job => result(job, written.get(job.id)));
 };
@@ -75,7 +81,8 @@ export default (root, context) => {
     const isWhole = known.jobs && known.nodes && failures.size === 0, items = isWhole && attention(known);
     const errors = [...new Set([...failures.values()].map(error => error.message))].map(text => fault({ message: text }));
     if (isWhole && steps && isEmpty()) {
-      morph(root, [head("Welcome", "This app has no data yet."), steps(known.me)]);
+      const summary = known.me.role === "operator" ? "This app has no data yet." : "You can see no data yet.";
+      morph(root, [head("Welcome", summary), steps(known.me)]);
       return;
     }
     const busy = known.jobs && running();

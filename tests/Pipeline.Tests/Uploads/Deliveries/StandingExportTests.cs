@@ -1,0 +1,60 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.DataLineage;
+using Pipeline.Governance;
+using Pipeline.Jobs;
+using Pipeline.Tests.InProcess;
+using Pipeline.Uploads;
+
+namespace Pipeline.Tests.Uploads.Deliveries;
+
+/// <summary>The file of a subscription or a schedule keeps its state and its download, however many jobs have run since.</summary>
+[Trait("Tier", "Long")]
+public sealed class StandingExportTests(SharedCluster shared) : IClassFixture<SharedCluster>
+{
+    private readonly TestCluster _cluster = shared.Cluster;
+    private readonly ClusterSession _session = new(shared.Cluster);
+
+    [Fact]
+    public async Task Files_AfterMoreJobsThanTheLineageReads_AreStillStaleAndDownloadable()
+    {
+        var folder = new DeliveryFolder(_cluster, "sales");
+        await folder.DeliverAsync("1.csv", "shop,amount\nn,10\n");
+        await _session.RunAsync("create materialized view totals as select sum(amount) as total from sales");
+        await folder.SubscribeAsync("book", "copy totals to 'lake:subscribed.xlsx'");
+        await SendAsync(HttpMethod.Put, "subscriptions/flow", """
+            { "kind": "workflow", "name": "flow", "steps": { "out": { "kind": "batch", "query": "copy totals to 'lake:step.csv'" } } }
+            """);
+        await ActivatorUtilities.CreateInstance<UploadManifests>(_cluster.Hosts[0].Services).WriteAsync("totals", default);
+        await folder.RunSubscriptionsAsync();
+        await SendAsync(HttpMethod.Post, "jobs", """
+            { "kind": "batch", "name": "yearly", "query": "copy sales to 'lake:scheduled.csv'", "schedule": "0 0 1 1 *" }
+            """);
+        await SendAsync(HttpMethod.Post, "schedules/yearly/run", null);
+        await _session.RunAsync("copy sales to 'lake:once.csv'", "insert into sales values ('s', 1)");
+        var before = await FilesAsync();
+
+        for (var i = 0; i < 200; i++) await _session.RunJobAsync("select 1");
+
+        Assert.Equal(["once.csv", "scheduled.csv", "step.csv", "subscribed.xlsx"], before.Select(node => node.Download!.Artifact));
+        Assert.All(before, node => Assert.Equal(LineageState.Stale, node.State));
+        Assert.Equal(JsonSerializer.Serialize(before.Skip(1)), JsonSerializer.Serialize(await FilesAsync()));
+
+        var users = _cluster.Hosts[0].Services.GetRequiredService<UserKeys>();
+        var (anna, ben) = (await users.AddAsync("anna", "analyst", null, default), await users.AddAsync("ben", "analyst", null, default));
+        await _session.RunAsync("grant select on sales to anna");
+        _cluster.Clock.Advance(UserStore.KeptFor);
+        Assert.Equal(3, (await FilesAsync(anna.Key)).Count(node => node.Download is not null));
+        Assert.Empty(await FilesAsync(ben.Key));
+
+        async Task<List<LineageNode>> FilesAsync(string? key = null) =>
+            [.. (await folder.SendAsync<LineageView>(HttpMethod.Get, "lineage", key: key)).Nodes
+            .Where(node => node.Kind == "external").OrderBy(node => node.Name, StringComparer.Ordinal)];
+    }
+
+    private async Task SendAsync(HttpMethod method, string route, string? body)
+    {
+        Assert.Equal(new Reply.Done(), await _session.SendAsync(method, route, body));
+        await _cluster.SettleAsync();
+    }
+}
