@@ -78,9 +78,9 @@ internal static partial class CommandRules
                 continue;
             }
             var program = part.Program[0];
-            if (program.StartsWith("./", StringComparison.Ordinal) || program == "bash")
+            if (program.StartsWith("./", StringComparison.Ordinal) || program is "bash" or "python")
             {
-                var script = program == "bash" ? part.Program[1] : $"{Path.GetDirectoryName(part.File)}/{program[2..]}";
+                var script = program is "bash" or "python" ? part.Program[1] : $"{Path.GetDirectoryName(part.File)}/{program[2..]}";
                 Assert.True(Exists(script), $"There is no {script}.");
                 said.Add("names a script that there is");
                 continue;
