@@ -1,8 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.DataLineage;
-using Pipeline.Governance;
-using Pipeline.Jobs;
 using Pipeline.Tests.InProcess;
 using Pipeline.Uploads;
 
