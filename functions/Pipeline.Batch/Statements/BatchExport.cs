@@ -44,7 +44,7 @@ internal sealed record BatchExport(ConnectedName File, ResultFormat Format)
     }
 
     /// <summary>How messages and plans call it.</summary>
-    public override string ToString() => $"the file {File.Connection}:{File.Table}";
+    public override string ToString() => WrittenExport.DestinationOf(File);
 
     private static SqlException Invalid(string message) => new(SqlErrorKind.Forbidden, message);
 }

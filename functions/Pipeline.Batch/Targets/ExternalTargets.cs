@@ -71,8 +71,9 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
         {
             var (rows, file) = await publisher.Inputs.ExportResultAsync(plan, export, layout, plan.ResultFiles(run), exports, ct);
             var health = export.Format == ResultFormat.Xlsx ? ExportState.DigestOf(issues) : null;
-            var state = new ExportState(tables, plan.Reads ?? [], health) { Written = new ExportVersion(export.File, file.ETag) };
+            var state = new ExportState(tables, plan.Reads ?? [], health) { File = new WrittenExport(export.File, run.Run, [file.ETag]) };
             await state.WriteAsync(publisher.Store, run.JobId, ct);
+            await new LastExport(run.JobId).WriteAsync(publisher.Store, $"{export}", ct);
             return StatementSummary.Numbers(rows, file.Length);
         }
         catch (ConflictException e)

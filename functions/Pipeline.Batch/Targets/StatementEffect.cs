@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 
@@ -11,12 +12,17 @@ internal sealed record StatementEffect(string Summary, long? Rows = null)
 {
     private static readonly string[] s_changes = ["inserted", "updated", "deleted"];
 
+    /// <inheritdoc cref="JobOutput.IsExport"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsExport { get; init; }
+
     /// <summary>Describes a statement that has run.</summary>
     /// <param name="plan">Its plan.</param>
     /// <param name="count">Gives a column of its result.</param>
     public static StatementEffect Describe(BatchPlan plan, Func<string, long> count)
     {
-        if (plan.Statement is not { } statement) return new StatementEffect($"{Count(count("rows"), "row")} exported", count("rows"));
+        if (plan.Statement is not { } statement)
+            return new StatementEffect($"{Count(count("rows"), "row")} exported", count("rows")) { IsExport = true };
         var title = statement.Title ?? statement.Operation;
         var effect = statement switch
         {

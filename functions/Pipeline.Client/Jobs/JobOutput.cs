@@ -37,6 +37,10 @@ public sealed record JobOutput(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? RowsAffected { get; init; }
 
+    /// <summary>Whether the job has written a file with <c>COPY TO</c>. The job's result only counts the file's rows and bytes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsExport { get; init; }
+
     /// <summary>For an export, a refresh or a report, the version that it read of each table in its query; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, long>? VersionsRead { get; init; }

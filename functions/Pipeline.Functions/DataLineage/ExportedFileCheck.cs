@@ -1,32 +1,40 @@
+using System.Collections.Concurrent;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.DataLineage;
 
-/// <summary>Compares an exported file with the version that its job wrote. The job's record says nothing about another version.</summary>
-internal sealed class ExportedFileCheck(DatasetCatalog datasets)
+/// <summary>Compares the exported files of one lineage with what their jobs wrote. A job's record says nothing about another version.</summary>
+internal sealed class ExportedFileCheck(DatasetCatalog datasets, TimeProvider time)
 {
-    // External storage must not hold up the states of the app's own tables.
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+    /// <summary>External storage must not hold up the states of the app's own tables for longer.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The state of a file that is not known to be that version, with the reason; null for an unchanged file.</summary>
-    public async Task<(LineageState State, string Detail)?> FindDoubtAsync(ExportVersion version, CancellationToken ct)
+    private const string NoResponse = "The file cannot be checked: its storage has not responded.";
+
+    // A connection's other files do not wait for the timeout again.
+    private readonly ConcurrentDictionary<string, bool> _unresponsive = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>A file's status, and the reason unless the file is unchanged.</summary>
+    public async Task<(ExportedFileStatus Status, string? Reason)> CheckAsync(WrittenExport file, CancellationToken ct)
     {
-        using var limited = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limited.CancelAfter(s_timeout);
+        if (_unresponsive.ContainsKey(file.Name.Connection)) return (ExportedFileStatus.Unreachable, NoResponse);
+        using var timeout = new CancellationTokenSource(Timeout, time);
+        using var limited = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
-            if (await new ConnectionExports(datasets).FindAsync(version.File, limited.Token) is not { } found)
-                return (LineageState.Missing, "The file was deleted or moved after the export.");
-            return found.ETag == version.ETag ? null : (LineageState.Unknown, "The file was modified or replaced after the export.");
+            var status = file.StatusOf(await new ConnectionExports(datasets).FindAsync(file.Name, limited.Token));
+            return status == ExportedFileStatus.Unchanged ? (status, null)
+                : (status, $"The file was {WrittenExport.DescribeChange(status)} after the export.");
         }
         catch (StorageException e)
         {
-            return (LineageState.Unknown, $"The file cannot be checked. {e.Message}");
+            return (ExportedFileStatus.Unreachable, $"The file cannot be checked. {e.Message}");
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            return (LineageState.Unknown, "The file cannot be checked: its storage has not responded.");
+            _unresponsive[file.Name.Connection] = true;
+            return (ExportedFileStatus.Unreachable, NoResponse);
         }
     }
 }

@@ -49,13 +49,11 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         var scheduled = new List<(ScheduleView Schedule, List<DataUse> Uses)>();
         foreach (var schedule in (await schedules.ListAsync(client, ct)).Schedules)
             scheduled.Add((schedule, await UsesAsync(schedule, ct)));
-        if (recent.Count == RecentJobs)
-        {
-            var exporting = scheduled.Where(one => one.Uses.Exists(use => use.LeavesBy.Count > 0));
-            await AddOlderExportsAsync(graph, exporting.Select(one => one.Schedule.Last?.JobId).OfType<string>(), listed.Keys, seen, ct);
-        }
-
+        var files = await ListRecurringFilesAsync(scheduled.SelectMany(one => one.Uses), ct);
+        await AddOlderExportsAsync(graph, files, seen, ct);
         foreach (var (schedule, scheduledUses) in scheduled) AddSchedule(graph, schedule, scheduledUses);
+        foreach (var id in files.Select(LineageGraph.IdOutside).Intersect(graph.Ids).ToList())
+            graph[id] = graph[id] with { File = graph[id].File! with { IsRecurring = true } };
     }
 
     // The steps of a workflow are listed as jobs of their own.
@@ -64,24 +62,34 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
     // Jobs come newest first.
     private static void AddExports(LineageGraph graph, List<DataUse> uses, JobView job)
     {
-        foreach (var (_, id) in Outputs(uses).Where(output => job.Status == JobStatus.Completed && graph[output.Id].Kind == "external"))
-            graph[id] = graph[id] with { ExportedBy = graph[id].ExportedBy ?? job.Id };
+        if (job.Status != JobStatus.Completed) return;
+        foreach (var (_, id) in Outputs(uses).Where(output => graph[output.Id] is { File: not null, ExportedBy: null }))
+            graph[id] = graph[id] with { ExportedBy = job.Id, UpdatedAt = job.UpdatedAt };
     }
 
-    // Only for what is outside the app: tables have their own record of their last write.
-    private async Task AddOlderExportsAsync(
-        LineageGraph graph, IEnumerable<string> scheduled, IEnumerable<string> recent, HashSet<string> seen, CancellationToken ct)
+    private async Task<List<string>> ListRecurringFilesAsync(IEnumerable<DataUse> scheduled, CancellationToken ct)
     {
-        var standing = new StandingExports(jobs, store, client);
-        var ids = scheduled.Union(await standing.ListSubscribedAsync(ct)).Except(recent).ToList();
-        var runs = (await Concurrent.SelectAsync(ids, id => standing.FindRunsAsync(id, ct), ct)).SelectMany(found => found);
-        foreach (var job in runs.Where(IsRun).OrderByDescending(job => job.CreatedAt))
+        var subscribed = (await new SubscriptionStore(jobs, store).ListAsync(ct)).SelectMany(one => one.LeavesBy);
+        return [.. scheduled.SelectMany(use => use.LeavesBy).Union(subscribed).Where(way => WrittenExport.PathIn(way) is not null)];
+    }
+
+    // Only for files: tables have their own record of their last write.
+    private async Task AddOlderExportsAsync(LineageGraph graph, List<string> files, HashSet<string> seen, CancellationToken ct)
+    {
+        var older = files.FindAll(file => graph[LineageGraph.IdOutside(file)].ExportedBy is null);
+        foreach (var (job, use) in (await Concurrent.SelectAsync(older, file => FindLastExportAsync(file, ct), ct)).SelectMany(one => one))
         {
-            var uses = await CachedUsesAsync(job, ct);
-            foreach (var (use, id) in Outputs(uses).Where(output => graph[output.Id].Kind == "external" && seen.Add(output.Id)))
-                AddRun(graph, use, id, job);
-            AddExports(graph, uses, job);
+            foreach (var id in LineageGraph.OutputsOf(use).Where(seen.Add)) AddRun(graph, use, id, job);
+            AddExports(graph, [use], job);
         }
+    }
+
+    // None if the job has expired, or the user may not see the job. Another job may have taken the id of a deleted one.
+    private async Task<IEnumerable<(JobView Job, DataUse Use)>> FindLastExportAsync(string file, CancellationToken ct)
+    {
+        if (await LastExport.FindAsync(store, file, ct) is not { JobId: var id } || JobId.Fault(id) is not null) return [];
+        var job = await jobs.Access.AllowsAsync(DataUse.Result(id), ct) ? await jobs.FindAsync(client, id, ct) : null;
+        return job is null || !IsRun(job) ? [] : (await UsesAsync(id, ct)).Where(use => use.LeavesBy.Contains(file)).Select(use => (job, use));
     }
 
     private static IEnumerable<(DataUse Use, string Id)> Outputs(List<DataUse> uses) =>
@@ -116,9 +124,9 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         {
             Connect(graph, use, id);
             graph[id] = graph[id] with { Schedules = [.. (graph[id].Schedules ?? []).Union([schedule.Name])] };
-            // A run that was rejected has no job, and one that failed may be older than the recent ones.
+            // A run that was rejected has no job. One that failed may be older than the recent ones, and so not be the node's job.
             if (schedule.Last is { Error: { } error } last && !(graph[id].UpdatedAt > last.Time) && graph[id].State != LineageState.Running
-                && (last.JobId is null || graph[id].JobId is null))
+                && (last.JobId is null || graph[id].JobId is null || graph[id].JobId == graph[id].ExportedBy))
                 graph[id] = graph[id] with { State = LineageState.Failed, Detail = error, JobId = last.JobId };
         }
     }

@@ -28,7 +28,7 @@ public sealed class LineageFunctions(
         await new JobLineage(jobs, schedules, datasets.Store, client).AddToAsync(graph, cancellationToken);
         graph.AddFreshness(await new FreshnessMonitor(datasets, schedules.Time).ReadAsync(cancellationToken));
         graph.Retain([.. await datasets.Access.FilterAsync(graph.Ids, id => id, cancellationToken)]);
-        var health = new LineageHealth(catalog);
+        var health = new LineageHealth(catalog, schedules.Time);
         var nodes =
             await Concurrent.SelectAsync(graph.ToView().Nodes, node => health.AddToAsync(node, cancellationToken), cancellationToken);
         return Responses.Ok(new LineageView(nodes));

@@ -25,13 +25,18 @@ internal sealed class LineageGraph
             ["hubs", var name] => new LineageNode(id, "hub", name),
             ["models", var name] => new LineageNode(id, "model", name) { State = LineageState.Missing },
             ["datasets", var name] when !ConnectedName.Is(name) => new LineageNode(id, "dataset", name) { State = LineageState.Missing },
+            ["external", var name] when WrittenExport.PathIn(name) is { } path =>
+                new LineageNode(id, "external", name) { File = new LineageFile(path) },
             var parts => new LineageNode(id, "external", parts[^1]),
         };
         set => _nodes[id] = value;
     }
 
     /// <summary>The ids of what a job or a stream writes, in the app and outside it.</summary>
-    public static IEnumerable<string> OutputsOf(DataUse use) => use.Outputs.Concat(use.LeavesBy.Select(way => $"external/{way}"));
+    public static IEnumerable<string> OutputsOf(DataUse use) => use.Outputs.Concat(use.LeavesBy.Select(IdOutside));
+
+    /// <summary>The id of an entry of <see cref="DataUse.LeavesBy"/>.</summary>
+    public static string IdOutside(string destination) => $"external/{destination}";
 
     public void Connect(IEnumerable<string> inputs, string id)
     {

@@ -4,11 +4,12 @@ using Pipeline.Storage;
 namespace Pipeline.DataLineage;
 
 /// <summary>Gives the nodes of a lineage the health that queries and the API report.</summary>
-internal sealed class LineageHealth(DatasetCatalog datasets)
+internal sealed class LineageHealth(DatasetCatalog datasets, TimeProvider time)
 {
     private const string SourceChanged = "A source has changed since the export.";
 
     private readonly TableHealth _health = new(datasets);
+    private readonly ExportedFileCheck _files = new(datasets, time);
 
     public async Task<LineageNode> AddToAsync(LineageNode node, CancellationToken ct)
     {
@@ -30,25 +31,36 @@ internal sealed class LineageHealth(DatasetCatalog datasets)
 
     private async Task<LineageNode> OfExportAsync(LineageNode node, string jobId, CancellationToken ct)
     {
+        // A later job that has failed, or that still runs, has given the node its state.
+        var hasState = node.State != LineageState.Unknown;
+        string? doubt = null;
         try
         {
             if (await ExportState.FindAsync(datasets.Store, jobId, ct) is not { } export) return node;
-            // A later job that has failed, or that still runs, has given the node its state.
-            var hasState = node.State != LineageState.Unknown;
-            if (export.Written is { } version)
+            if (export.File is { } file)
             {
-                if (await new ExportedFileCheck(datasets).FindDoubtAsync(version, ct) is var (state, detail))
-                    return hasState ? node : node with { State = state, Detail = detail };
-                if (ExportDownload.IsInRole) node = node with { Download = new LineageDownload(jobId, version.Name()) };
+                (var status, doubt) = await _files.CheckAsync(file, ct);
+                var download = doubt is null && ExportDownload.IsInRole ? new LineageDownload(jobId, file.Artifact()) : null;
+                node = node with { File = node.File! with { Status = status }, Download = download };
             }
 
-            return hasState || export.Reads.Count == 0 ? node : await WithSourcesAsync(node, export, ct);
+            if (!hasState && export.Reads.Count > 0) node = await WithSourcesAsync(node, export, ct);
         }
         catch (StorageException e) when (!e.IsUnavailable)
         {
-            return node; // The node of the table that cannot be read has the reason.
+            // The node of the table that cannot be read has the reason.
         }
+
+        return hasState || doubt is null ? node : WithDoubt(node, doubt);
     }
+
+    // A file that may have changed is never fresh, but a problem of its sources remains one.
+    private static LineageNode WithDoubt(LineageNode node, string doubt) => node switch
+    {
+        { File.Status: ExportedFileStatus.Missing } => node with { State = LineageState.Missing, Detail = doubt, Warnings = null },
+        { State: LineageState.Fresh or LineageState.Unknown } => node with { State = LineageState.Unknown, Detail = doubt },
+        _ => node with { Detail = $"{node.Detail} {doubt}" },
+    };
 
     private async Task<LineageNode> WithSourcesAsync(LineageNode node, ExportState export, CancellationToken ct)
     {

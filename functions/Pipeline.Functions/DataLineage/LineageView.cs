@@ -31,6 +31,9 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
     /// <summary>The latest job that writes it, if that is known.</summary>
     public string? JobId { get; init; }
 
+    /// <summary>The file of a COPY TO; absent for other nodes.</summary>
+    public LineageFile? File { get; init; }
+
     /// <summary>Where an exported file can be downloaded; absent if the file has changed, or the user's role allows no download.</summary>
     public LineageDownload? Download { get; init; }
 
@@ -43,8 +46,19 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
     /// <summary>Whether it records the periods that it has read, so that a newer input need not make it stale.</summary>
     internal bool HasPeriods { get; init; }
 
-    /// <summary>For a node outside the app, the last job that has completed writing to it.</summary>
+    /// <summary>For a file, the last job that has completed writing it.</summary>
     internal string? ExportedBy { get; init; }
+}
+
+/// <summary>The file of a COPY TO.</summary>
+/// <param name="Path">The file's connection and path: <c>lake:reports/sales.xlsx</c>.</param>
+internal sealed record LineageFile(string Path)
+{
+    /// <summary>How the file compares with what its job wrote.</summary>
+    public ExportedFileStatus Status { get; init; }
+
+    /// <summary>Whether a subscription or a schedule exports the file.</summary>
+    public bool IsRecurring { get; init; }
 }
 
 /// <summary>An exported file as an artifact of its job.</summary>

@@ -205,10 +205,10 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
             ?? await FindInFoldersAsync(job.Output?.Artifacts ?? [], file, cancellationToken);
         if (found is null)
         {
-            var export = job.Output is null ? null : (await ExportState.FindAsync(store, id, cancellationToken))?.Written;
-            if (export?.Name() == file && jobs.Datasets is { } datasets)
+            var export = job.Output is null ? null : (await ExportState.FindAsync(store, id, cancellationToken))?.File;
+            if (export?.Artifact() == file && jobs.Datasets is { } datasets)
                 return new FileStreamResult(await new ExportDownload(datasets).OpenAsync(id, export, cancellationToken), Binary);
-            var names = named.Select(artifact => artifact[(artifact.LastIndexOf('/') + 1)..]).Append(export?.Name()).OfType<string>();
+            var names = named.Select(artifact => artifact[(artifact.LastIndexOf('/') + 1)..]).Append(export?.Artifact()).OfType<string>();
             throw new NotFoundException($"Job '{id}' has no file '{file}'.{NearestName.Hint(file, names)}");
         }
 

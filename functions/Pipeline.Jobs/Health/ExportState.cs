@@ -11,8 +11,11 @@ internal sealed record ExportState(IReadOnlyList<string> Tables, IReadOnlyList<S
 {
     public const string FileName = "/export.json";
 
-    /// <summary>The version that the job has written; null for a job of an earlier release.</summary>
-    public ExportVersion? Written { get; init; }
+    // Equals no digest.
+    private const string UnknownHealth = "";
+
+    /// <summary>What the job has written; null for a job of an earlier release.</summary>
+    public WrittenExport? File { get; init; }
 
     /// <summary>Equal for equal issues. The detail of a missed target changes with the time, and is left out.</summary>
     public static string DigestOf(IEnumerable<HealthIssue> issues) => Fingerprint.Of([.. issues
@@ -23,16 +26,30 @@ internal sealed record ExportState(IReadOnlyList<string> Tables, IReadOnlyList<S
     public static Task<ExportState?> FindAsync(IObjectStore store, string jobId, CancellationToken ct) =>
         WorkflowFiles.FindAsync<ExportState>(store, jobId + FileName, ct);
 
-    public Task WriteAsync(IObjectStore store, string jobId, CancellationToken ct) => store.WriteAsync(
-        JobFiles.Container, jobId + FileName, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(this, StoredJson.Options)),
-        WriteCondition.None, ct);
-}
+    /// <summary>Stores the state, together with the writes of other attempts of its run.</summary>
+    public async Task WriteAsync(IObjectStore store, string jobId, CancellationToken ct)
+    {
+        var (path, state, condition) = (jobId + FileName, this, WriteCondition.IfAbsent);
+        while (true)
+        {
+            try
+            {
+                using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(state, StoredJson.Options));
+                await store.WriteAsync(JobFiles.Container, path, json, condition, ct);
+                return;
+            }
+            catch (ConditionFailedException)
+            {
+                var stored = await store.FindJsonAsync<ExportState>(JobFiles.Container, path, StoredJson.Options, ct);
+                (state, condition) = (MergeWith(stored?.Value), WriteCondition.IfUnchanged(stored?.ETag));
+            }
+        }
+    }
 
-/// <summary>One version of an exported file.</summary>
-/// <param name="File">The file, behind a connection.</param>
-/// <param name="ETag">The file's ETag after the export.</param>
-internal sealed record ExportVersion(ConnectedName File, string ETag)
-{
-    /// <summary>The file's name without its folders.</summary>
-    public string Name() => File.Table[(File.Table.LastIndexOf('/') + 1)..];
+    // Attempts of one run write equal rows, but their workbooks may show different issues.
+    private ExportState MergeWith(ExportState? other) => File is null || other?.File?.Run != File.Run ? this : this with
+    {
+        Health = other.Health == Health ? Health : UnknownHealth,
+        File = File with { ETags = [.. other.File.ETags.Union(File.ETags)] },
+    };
 }

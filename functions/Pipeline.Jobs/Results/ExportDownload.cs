@@ -13,7 +13,7 @@ internal sealed class ExportDownload(DatasetCatalog datasets)
     /// <exception cref="SpecException">The caller lacks the role.</exception>
     /// <exception cref="DataPolicyException">The caller may not query the file.</exception>
     /// <exception cref="ConflictException">The file was deleted or modified.</exception>
-    public async Task<Stream> OpenAsync(string jobId, ExportVersion version, CancellationToken ct)
+    public async Task<Stream> OpenAsync(string jobId, WrittenExport exported, CancellationToken ct)
     {
         if (!IsInRole)
         {
@@ -21,14 +21,14 @@ internal sealed class ExportDownload(DatasetCatalog datasets)
                 "Downloading an exported file requires the role Analyst; you have Reader. Ask the app's operator.", ProblemTypes.Forbidden);
         }
 
-        var file = version.File;
+        var file = exported.Name;
         // The right to see the job is not enough: S3 reports the ETag after the upload, when another export may have replaced the file.
         await datasets.Access.EnsureAsync(DataUse.Dataset($"{file}"), Privilege.Select, ct);
         var exports = new ConnectionExports(datasets);
-        var found = await exports.FindAsync(file, ct) ?? throw Outdated("deleted or moved");
-        return found.ETag == version.ETag ? exports.Open(file, found) : throw Outdated("modified or replaced");
-
-        ConflictException Outdated(string change) =>
-            new($"'{file}' was {change} after job '{jobId}' wrote it. A submitter can run the job again, for the current rows.");
+        var current = await exports.FindAsync(file, ct);
+        var status = exported.StatusOf(current);
+        return status == ExportedFileStatus.Unchanged ? exports.Open(file, current!) : throw new ConflictException(
+            $"'{file}' was {WrittenExport.DescribeChange(status)} after job '{jobId}' wrote it. "
+            + "A submitter can run the job again, for the current rows.");
     }
 }

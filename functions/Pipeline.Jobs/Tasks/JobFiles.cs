@@ -21,7 +21,8 @@ public static class JobFiles
     internal const string StreamExtension = ".stdio";
 
     // What people put into the container of jobs, and the answers to them.
-    private static readonly string[] s_noJobs = ["inbox", "receipts", "subscriptions", "uploads", ExportRecord.Folder, Slots, Snapshots];
+    private static readonly string[] s_noJobs =
+        ["inbox", "receipts", "subscriptions", "uploads", ExportRecord.Folder, LastExport.Folder, Slots, Snapshots];
 
     /// <summary>Whether a folder of <see cref="Container"/> is a job's.</summary>
     internal static bool IsJob(string folder) => !s_noJobs.Contains(folder);

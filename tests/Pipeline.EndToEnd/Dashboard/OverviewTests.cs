@@ -75,6 +75,48 @@ public sealed class OverviewTests(DashboardSite site)
     }
 
     [SkippableFact]
+    public async Task RecurringFiles_AreListedWhenEditedOrDeleted_AndStaleSingleExportsAreOneItem()
+    {
+        await site.AppAsync();
+        var reports = Directory.CreateTempSubdirectory("pipeline-reports-");
+        try
+        {
+            await using var app = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
+            {
+                ["PipelineConnections:reports:directory"] = reports.FullName,
+                ["PipelineConnections:reports:writable"] = "true",
+            });
+            await app.ExecuteAsync("create table sales as from range(3)", "create table stock as from range(3)");
+            foreach (var name in new[] { "edited", "gone" })
+            {
+                var export = $"copy sales to 'reports:{name}.csv'";
+                var spec = JsonSerializer.Serialize(new { kind = "batch", name, query = export, schedule = "0 0 1 1 *" });
+                using var scheduled = await app.PostAsync(spec, "api/jobs");
+                scheduled.EnsureSuccessStatusCode();
+                await app.ExecuteAsync(export);
+            }
+
+            await app.ExecuteAsync([.. Enumerable.Range(1, 3).Select(day => $"copy stock to 'reports:day{day}.csv'")]);
+            await app.ExecuteAsync("insert into stock values (7)");
+            foreach (var name in new[] { "edited.csv", "day3.csv" }) await File.WriteAllTextAsync(Path.Combine(reports.FullName, name), "x");
+            foreach (var name in new[] { "gone.csv", "day1.csv" }) File.Delete(Path.Combine(reports.FullName, name));
+
+            await using var tab = await site.OpenAsync("", app: app);
+
+            await tab.SeesAsync("3 things need attention");
+            var items = await tab.Labelled("Needs attention").Locator("> li").AllInnerTextsAsync();
+            Assert.Matches(@"(?s)^Stale\s+the file reports:day3.*has changed.*modified.*Also affects the file reports:day2\.csv\.$", items[0]);
+            Assert.Matches(@"(?s)^Missing\s+the file reports:gone.*deleted or moved.*What to do: Run its job again", items[1]);
+            Assert.Matches(@"(?s)^Unknown\s+the file reports:edited.*modified or replaced.*What to do: Save any edits", items[2]);
+            await tab.LooksRightAsync("overview-files");
+        }
+        finally
+        {
+            reports.Delete(recursive: true);
+        }
+    }
+
+    [SkippableFact]
     public async Task Reader_SeesNothingOfClosedTables_NorOfTheirJobs()
     {
         await using var app = await RunningApp.StartAsync();

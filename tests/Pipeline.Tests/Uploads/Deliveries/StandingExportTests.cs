@@ -23,27 +23,52 @@ public sealed class StandingExportTests(SharedCluster shared) : IClassFixture<Sh
         await SendAsync(HttpMethod.Put, "subscriptions/flow", """
             { "kind": "workflow", "name": "flow", "steps": { "out": { "kind": "batch", "query": "copy totals to 'lake:step.csv'" } } }
             """);
-        await ActivatorUtilities.CreateInstance<UploadManifests>(_cluster.Hosts[0].Services).WriteAsync("totals", default);
-        await folder.RunSubscriptionsAsync();
+        await RunSubscriptionAsync("totals");
         await SendAsync(HttpMethod.Post, "jobs", """
             { "kind": "batch", "name": "yearly", "query": "copy sales to 'lake:scheduled.csv'", "schedule": "0 0 1 1 *" }
             """);
         await SendAsync(HttpMethod.Post, "schedules/yearly/run", null);
         await _session.RunAsync("copy sales to 'lake:once.csv'", "insert into sales values ('s', 1)");
+        await _session.RunAsync("create table codes as select '1' as code");
+        await SendAsync(HttpMethod.Post, "jobs", """
+            { "kind": "batch", "name": "codes", "schedule": "0 0 1 1 *",
+              "query": "copy (select code::int from codes) to 'lake:then-failed.csv'" }
+            """);
+        await SendAsync(HttpMethod.Post, "schedules/codes/run", null);
+        await _session.RunAsync("insert into codes values ('x')");
+        _cluster.Clock.Advance(TimeSpan.FromMinutes(1));
+        await _session.SendAsync(HttpMethod.Post, "schedules/codes/run");
+        await _cluster.SettleAsync();
+        // This run is rejected, and has no job.
+        await _session.RunAsync("create table brief as select 1 as n");
+        await folder.SubscribeAsync("brief", "copy (select n from brief) to 'lake:then-rejected.csv'");
+        await RunSubscriptionAsync("brief");
+        await _session.RunAsync("create or replace table brief as select 1 as renamed");
+        await RunSubscriptionAsync("brief");
         var before = await FilesAsync();
 
         for (var i = 0; i < 200; i++) await _session.RunJobAsync("select 1");
 
-        Assert.Equal(["once.csv", "scheduled.csv", "step.csv", "subscribed.xlsx"], before.Select(node => node.Download!.Artifact));
-        Assert.All(before, node => Assert.Equal(LineageState.Stale, node.State));
+        string[] expected =
+        [
+            "once.csv Stale", "scheduled.csv Stale", "step.csv Stale", "subscribed.xlsx Stale", "then-failed.csv Failed",
+            "then-rejected.csv Stale",
+        ];
+        Assert.Equal(expected, before.Select(node => $"{node.Download!.Artifact} {node.State}"));
         Assert.Equal(JsonSerializer.Serialize(before.Skip(1)), JsonSerializer.Serialize(await FilesAsync()));
 
         var users = _cluster.Hosts[0].Services.GetRequiredService<UserKeys>();
         var (anna, ben) = (await users.AddAsync("anna", "analyst", null, default), await users.AddAsync("ben", "analyst", null, default));
         await _session.RunAsync("grant select on sales to anna");
         _cluster.Clock.Advance(UserStore.KeptFor);
-        Assert.Equal(3, (await FilesAsync(anna.Key)).Count(node => node.Download is not null));
-        Assert.Empty(await FilesAsync(ben.Key));
+        Assert.Equal(5, (await FilesAsync(anna.Key)).Count(node => node.Download is not null));
+        Assert.Equal(["lake:then-failed.csv", "lake:then-rejected.csv"], (await FilesAsync(ben.Key)).Select(node => node.File!.Path));
+
+        async Task RunSubscriptionAsync(string table)
+        {
+            await ActivatorUtilities.CreateInstance<UploadManifests>(_cluster.Hosts[0].Services).WriteAsync(table, default);
+            await folder.RunSubscriptionsAsync();
+        }
 
         async Task<List<LineageNode>> FilesAsync(string? key = null) =>
             [.. (await folder.SendAsync<LineageView>(HttpMethod.Get, "lineage", key: key)).Nodes

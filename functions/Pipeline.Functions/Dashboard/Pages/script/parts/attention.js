@@ -4,8 +4,17 @@ import { path } from "../api.js";
 import { hasEnded, titleOf } from "./common.js";
 
 const DAY = 86_400_000;
-const ORDER = ["Failed", "Degraded", "Paused", "Stale"];
-const needsAttention = node => ORDER.includes(node.state);
+const PROBLEMS = ["Failed", "Degraded", "Paused", "Stale"], ORDER = [...PROBLEMS, "Missing", "Unknown"];
+const needsAttention = node => PROBLEMS.includes(node.state);
+
+const FILE_REMEDIES = {
+  Missing: "Run its job again, unless the file was meant to be taken away.",
+  Modified: "Save any edits under another name, as the next export replaces the file. Then run its job again.",
+  Unreachable: "Ask an operator to check the file's connection.",
+};
+
+// People rely on the file of a subscription or a schedule. Any other file is theirs to edit or delete.
+const isDoubtfulFile = node => ["Missing", "Unknown"].includes(node.state) && node.file?.isRecurring && node.file.status in FILE_REMEDIES;
 
 // A table inherits being stale or degraded. It is a cause itself if it has a problem that its inputs have not.
 const isCause = (node, inputs) => {
@@ -34,11 +43,18 @@ const degradedRemedy = node => node.kind === "materialized view" ? "Correct the 
   : "Open the table, whose page has the files and checks in question.";
 
 const remedyOf = (node, job, dataset) => {
+  if (isDoubtfulFile(node)) return FILE_REMEDIES[node.file.status];
   if (node.state === "Paused") return "Resume the stream when its events should be processed again.";
   if (node.state === "Stale") return staleRemedy(node);
   if (node.state === "Degraded") return dataset?.unloaded?.[0]?.remedy ?? degradedRemedy(node);
   if (job?.status === "Failed") return job.error?.advice || "Correct the cause, and run its job again.";
   return node.kind === "stream" ? "The stream's page has its alarms and dead letters." : "Correct the cause, and run its job again.";
+};
+
+// Single exports of one source, such as a file for each day, become stale together. They are one item, under the latest file.
+const groupFiles = causes => {
+  const keyOf = node => node.state === "Stale" && node.file && !node.file.isRecurring ? `files of ${node.inputs}` : node.id;
+  return [...Map.groupBy(causes, keyOf).values()].map(group => group.sort((a, b) => new Date(b.updatedAt) - new Date(a.updatedAt)));
 };
 
 const ofNodes = (nodes, jobs, datasets) => {
@@ -50,10 +66,11 @@ const ofNodes = (nodes, jobs, datasets) => {
   const wasNeverCreated = node => node.kind === "dataset" && !datasetsById.has(node.id) && jobsById.get(node.jobId)?.status === "Failed";
   const causes = nodes.filter(node => needsAttention(node) && !datasetsById.get(node.id)?.isCopy && !wasNeverCreated(node)
     && isCause(node, node.inputs.map(id => byId.get(id)).filter(Boolean)));
-  return causes.map(node => {
+  return groupFiles([...causes, ...nodes.filter(isDoubtfulFile)]).map(([node, ...others]) => {
     const remedy = remedyOf(node, jobsById.get(node.jobId), datasetsById.get(node.id));
     const reason = (node.detail ?? node.warnings?.[0])?.replace(remedy, "").trim();
-    return { key: node.id, state: node.state, node, jobId: node.jobId, reason, remedy, affected: affectedBy(node, outputsOf) };
+    const affected = [...others, ...affectedBy(node, outputsOf)];
+    return { key: node.id, state: node.state, node, jobId: node.jobId, reason, remedy, affected };
   });
 };
 

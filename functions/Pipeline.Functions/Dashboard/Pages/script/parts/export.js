@@ -5,7 +5,7 @@ import { h } from "../dom.js";
 import { act, card, pill } from "./common.js";
 
 /** Whether a node is an exported file, rather than a database table, a webhook or a file that is only read. */
-export const isFile = node => node?.id.startsWith("external/the file ") ?? false;
+export const isFile = node => Boolean(node?.file);
 
 const fetchFile = ({ jobId, artifact }) => call(`api/jobs/${path(jobId, "artifacts", artifact)}`, { as: "blob" });
 
@@ -28,7 +28,7 @@ const downloadButton = (node, fetchOne) => Boolean(node.download) && h("button",
 export const exportDownload = node => downloadButton(node, () => fetchLatest(node));
 
 /** Whether a job is a completed COPY TO, whose result only counts the file's rows and bytes. */
-export const isExport = job => job.kind === "batch" && /\bexported$/.test(job.output?.summary ?? "");
+export const isExport = job => job.output?.isExport === true;
 
 /** The node of a job's file; null if a later job has written the file, or the job is too old for the lineage. */
 export const loadExport = async (jobId, signal) => (await call("api/lineage", { signal })).nodes

@@ -4,7 +4,6 @@ import { h, morph, s } from "../dom.js";
 import { ago } from "../format.js";
 import { Graph, layout } from "../vendor/dagre.js";
 import { toneOf } from "./common.js";
-import { isFile } from "./export.js";
 
 const WIDTH = 188, HEIGHT = 50, MARGIN = 16, TAIL = 5;
 const MIN_ZOOM = 0.05, READABLE_ZOOM = 0.7, MAX_ZOOM = 2, ZOOM_STEP = 1.3;
@@ -46,14 +45,13 @@ const shortened = name => {
 };
 
 // Files differ in their names, which come after the connection and the folders.
-const shortenedPath = name => {
-  const whole = name.replace(/^the file /, "");
+const shortenedPath = whole => {
   let text = whole;
   for (let start = 1; pen.measureText(text).width > WIDTH - 20; start++) text = `…${whole.slice(start)}`;
   return text;
 };
 
-const labelOf = node => isFile(node) ? shortenedPath(node.name) : shortened(node.name);
+const labelOf = node => node.file ? shortenedPath(node.file.path) : shortened(node.name);
 
 const box = (node, { x, y }, isMarked) => {
   const summary = `${node.name}: ${node.kind}, ${node.state}`, transform = `translate(${x - WIDTH / 2} ${y - HEIGHT / 2})`;

@@ -74,7 +74,7 @@ export default (root, context) => {
     return items.length > 0
         ? h("div", { key: "attention" }, card("Needs attention", null, list("Needs attention", items, problem, "#/lineage")))
       : h("p", { class: "card body all-right", key: "all-right", role: "status" },
-          "No table, stream or model that you can see has a problem, and no job has failed in the last day.");
+          "No table, report, stream or model that you can see has a problem, and no job has failed in the last day.");
   };
 
   const draw = () => {

@@ -1,0 +1,111 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Moq;
+using Pipeline.DataLineage;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+using Pipeline.Tests.InProcess;
+using Pipeline.Tests.Storage;
+
+namespace Pipeline.Tests.Uploads.Deliveries;
+
+/// <summary>What happens to an exported file, or to its storage, never hides a problem of the file's sources.</summary>
+[Trait("Tier", "Full")]
+public sealed class ExportedFileStateTests : IAsyncLifetime
+{
+    private const string Bucket = "outbox";
+
+    private readonly StorageClient _bucket = new(new MemoryStore(TimeProvider.System));
+    private readonly Mock<IObjectStore> _silent = new();
+    private TestCluster _cluster = null!;
+    private ClusterSession _session = null!;
+    private DeliveryFolder _sales = null!;
+
+    public async Task InitializeAsync()
+    {
+        var settings = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["PipelineConnections:s3:bucket"] = Bucket,
+            ["PipelineConnections:s3:writable"] = "true",
+            ["PipelineConnections:silent:bucket"] = Bucket,
+        }).Build();
+        var buckets = new Buckets(connection => connection == "s3" ? _bucket : _silent.Object);
+        _cluster = await TestCluster.StartAsync(seed: 1, hosts: 2,
+            configure: services => services.Replace(ServiceDescriptor.Singleton(new StorageConnections(settings, buckets))));
+        (_session, _sales) = (new ClusterSession(_cluster), new DeliveryFolder(_cluster, "sales"));
+        await _sales.DeliverAsync("1.csv", "shop,amount\nn,10\n");
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task State_IsTheWorstOfTheFileAndItsSources()
+    {
+        await _sales.SubscribeAsync("daily", "copy sales to 's3:edited.csv'");
+        await _session.RunAsync("copy sales to 's3:edited.csv'", "copy sales to 's3:gone.csv'", "copy sales to 's3:kept.csv'");
+        await _bucket.WriteAsync(Bucket, "edited.csv", new MemoryStream([1]), WriteCondition.None, default);
+        await _bucket.DeleteAsync(Bucket, "gone.csv", default);
+        Assert.Equal([true, false, false], (await FilesAsync()).Select(node => node.File!.IsRecurring));
+        await _session.SendAsync(HttpMethod.Delete, "subscriptions/daily");
+
+        await AssertStatesAsync(edited: "Unknown", kept: "Fresh", unreachable: "Unknown");
+        await _session.RunAsync("insert into sales values ('s', 1)");
+        await AssertStatesAsync(edited: "Stale", kept: "Stale", unreachable: "Stale");
+        Assert.Matches("^A source has changed.*The file was modified", (await FilesAsync())[0].Detail);
+        await _sales.DeliverAsync("2.csv", "shop,total\ns,2\n");
+        await AssertStatesAsync(edited: "Degraded", kept: "Degraded", unreachable: "Degraded");
+
+        async Task AssertStatesAsync(string edited, string kept, string unreachable)
+        {
+            _cluster.Clock.Advance(TableHealth.CachedFor);
+            Assert.Equal([$"{edited} Modified", "Missing Missing", $"{kept} Unchanged download"], (await FilesAsync()).Select(Describe));
+            _bucket.BeforeLookup = _ => throw new StorageException("503") { IsUnavailable = true, MayHeal = true };
+            Assert.Equal(Enumerable.Repeat($"{unreachable} Unreachable", 3), (await FilesAsync()).Select(Describe));
+            _bucket.BeforeLookup = _ => { };
+        }
+    }
+
+    [Fact]
+    public async Task Storage_ThatDoesNotRespond_IsWaitedForOnce()
+    {
+        var (clock, never) = (new ClusterClock(), new TaskCompletionSource<ObjectInfo?>().Task);
+        _silent.Setup(store => store.FindAsync(Bucket, It.IsAny<string>(), It.IsAny<CancellationToken>()))
+            .Returns((string _, string _, CancellationToken ct) => never.WaitAsync(ct));
+        var check = new ExportedFileCheck(_cluster.Hosts[0].Services.GetRequiredService<DatasetCatalog>(), clock);
+
+        var first = check.CheckAsync(new WrittenExport(ConnectedName.Parse("silent:a.csv")!, "run", ["1"]), default);
+        clock.Advance(ExportedFileCheck.Timeout);
+
+        Assert.Equal((ExportedFileStatus.Unreachable, "The file cannot be checked: its storage has not responded."), await first);
+        Assert.Equal(await first, await check.CheckAsync(new WrittenExport(ConnectedName.Parse("silent:b.csv")!, "run", ["1"]), default));
+        Assert.Single(_silent.Invocations);
+    }
+
+    [Fact]
+    public async Task Export_WhoseFirstAttemptIsRecordedLate_IsUnchanged()
+    {
+        using var held = _cluster.Storage.Hold(request =>
+            request.IsChange && request.FullPath.EndsWith(ExportState.FileName, StringComparison.Ordinal));
+        var response = _session.TryAsync("copy sales to 's3:twice.csv'");
+        var request = await held.Sent;
+        await _cluster.RestartAsync(request);
+        await _cluster.SkipWaitsAsync(response);
+        await _cluster.SkipWaitsAsync(_cluster.Hub.Client.WaitForInstanceCompletionAsync(request.Job!));
+
+        held.Release();
+        await _cluster.SettleAsync();
+
+        Assert.Equal("Fresh Unchanged download", Describe(Assert.Single(await FilesAsync())));
+    }
+
+    private static string Describe(LineageNode node) => $"{node.State} {node.File!.Status}{(node.Download is null ? "" : " download")}";
+
+    private async Task<List<LineageNode>> FilesAsync() => [.. (await _sales.SendAsync<LineageView>(HttpMethod.Get, "lineage")).Nodes
+        .Where(node => node.File is not null).OrderBy(node => node.Name, StringComparer.Ordinal)];
+
+    private sealed class Buckets(Func<string, IObjectStore> storeOf) : IBuckets
+    {
+        public IObjectStore Open(IConfigurationSection settings, string shown) => storeOf(settings.Key);
+    }
+}
