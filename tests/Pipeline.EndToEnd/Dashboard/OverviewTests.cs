@@ -133,6 +133,13 @@ public sealed class OverviewTests(DashboardSite site)
         await tab.SeesAsync("Everything is all right");
         await tab.SeesAsync("create holidays");
         Assert.DoesNotMatch("receipts|revenue|market", await tab.Page.InnerTextAsync("main"));
+
+        await tab.Link("create holidays").ClickAsync();
+        await SeesAsync(tab.Labelled("Progress"));
+        Assert.DoesNotMatch("Run again|Delete|Edit as new", await tab.Page.InnerTextAsync("main"));
+        await tab.Page.RouteAsync("**/api/lineage", route => route.FulfillAsync(new() { Body = """{ "nodes": [] }""" }));
+        await tab.GoAsync("/lineage");
+        await tab.SeesAsync("Nothing here is visible to you yet");
     }
 
     [SkippableFact]

@@ -9,6 +9,9 @@ const tones = { Pending: "warn", Running: "busy", Suspended: "warn", Completed: 
 
 export const hasEnded = status => status === "Completed" || status === "Failed" || status === "Canceled";
 
+/** Whether a user, as `api/me` describes them, may start any job. */
+export const maySubmit = me => me?.role === "submitter" || me?.role === "operator";
+
 /** The class that colours a state of the API. */
 export const toneOf = state => tones[state] ?? "";
 

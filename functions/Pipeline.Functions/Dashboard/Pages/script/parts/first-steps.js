@@ -2,9 +2,9 @@
 
 import { call, path } from "../api.js";
 import { h } from "../dom.js";
-import { act, card } from "./common.js";
+import { act, card, maySubmit } from "./common.js";
 import { sampleData } from "./examples.js";
-import { completion } from "./job-form.js";
+import { completion, nothingVisible } from "./job-form.js";
 import { dropPlace } from "./upload.js";
 
 const step = (title, ...body) => h("div", { class: "third" }, card(title, null, h("div", { class: "body plan" }, body)));
@@ -18,8 +18,7 @@ export const firstSteps = (context, draw) => {
     await completion((await call("api/jobs", { method: "POST", json: sampleData })).id, context.signal);
     openTable("sample_deliveries");
   });
-  return ({ role }) => role !== "submitter" && role !== "operator"
-    ? h("p", { class: "card body" }, "Nothing here is visible to you yet. Ask an operator for a grant, or for the role submitter.")
+  return me => !maySubmit(me) ? nothingVisible()
     : h("div", { class: "stack", key: "first-steps" },
       card("Add your data", null, h("div", { class: "body" }, place())),
       h("div", { class: "columns" },

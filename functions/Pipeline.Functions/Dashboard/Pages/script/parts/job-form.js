@@ -25,6 +25,10 @@ export const completion = async (id, signal) => {
   }
 };
 
+/** What a user who may not add data is shown in place of data. */
+export const nothingVisible = () =>
+  h("p", { class: "card body" }, "Nothing here is visible to you yet. Ask an operator for a grant, or for the role submitter.");
+
 /** What a form shows in an app without datasets. */
 export const noData = (context, then) => h("div", { class: "card" }, empty("datasets", "No datasets yet",
   h("p", {}, h("a", { href: "#/datasets" }, "Upload a file"), ", or start with 1,000 generated deliveries."),

@@ -2,6 +2,7 @@
 
 import { Gone, call, path } from "../api.js";
 import { catalogEntry, definitionOf } from "./catalog.js";
+import { maySubmit } from "./common.js";
 import { loadSchedule } from "./schedules.js";
 import { loadProfile } from "./table-columns.js";
 import { TableRows } from "./table-rows.js";
@@ -43,7 +44,7 @@ export class TableData {
 
   get mayQuery() { return Boolean(this.me) && this.me.role !== "reader"; }
 
-  get maySubmit() { return this.me?.role === "submitter" || this.isOperator; }
+  get maySubmit() { return maySubmit(this.me); }
 
   get isOperator() { return this.me?.role === "operator"; }
 

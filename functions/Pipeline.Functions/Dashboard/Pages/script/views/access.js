@@ -2,7 +2,7 @@
 
 import { call, path } from "../api.js";
 import { h, morph } from "../dom.js";
-import { act, card, confirm, fault, head, table } from "../parts/common.js";
+import { act, card, confirm, fault, head, maySubmit, table } from "../parts/common.js";
 
 const grantColumns = ["Object", "Grantee", "Privilege", "Action"].map(text => ({ text }));
 
@@ -23,7 +23,7 @@ export default async (root, context, { id }) => {
   const get = address => call(address, { signal: context.signal });
   const me = await get("api/me");
   const isOperator = me.role === "operator";
-  const mayGrant = isOperator || me.role === "submitter";
+  const mayGrant = maySubmit(me);
   const messages = h("div", { class: "stack", role: "status" });
   const grants = h("div", {});
   const groups = h("div", {});

@@ -3,7 +3,7 @@
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { ago, bytes, compact, count, duration, moment, plural } from "../format.js";
-import { act, bar, card, confirm, empty, facts, fault, hasEnded, head, pill, table, titleOf, toast } from "../parts/common.js";
+import { act, bar, card, confirm, empty, facts, fault, hasEnded, head, maySubmit, pill, table, titleOf, toast } from "../parts/common.js";
 import { dag } from "../parts/dag.js";
 import { exportCard, isExport, loadExport } from "../parts/export.js";
 import { logLines, timeline } from "../parts/job-log.js";
@@ -19,7 +19,7 @@ const panels = { training: "../parts/curves.js", simulation: "../parts/player.js
 
 export default async (root, context, { id }) => {
   const address = `api/jobs/${path(id)}`;
-  const known = { job: null, result: null, rows: null, plan: null, spec: null, failure: null, panel: null, ran: null, log: null };
+  const known = { me: null, job: null, result: null, rows: null, plan: null, spec: null, failure: null, panel: null, ran: null, log: null };
   const ask = (where, options = {}) => call(where, { ...options, signal: context.signal });
 
   // The stages that a job tells, or else those of its plan with what its progress says of them.
@@ -74,25 +74,27 @@ export default async (root, context, { id }) => {
         : fault(known.failure)] : head("Job", "Loading"));
       return;
     }
-    const all = stages(job);
+    const all = stages(job), mayStart = maySubmit(known.me);
+    // An analyst's large query becomes a job.
+    const mayStop = mayStart || (known.me.role === "analyst" && job.owner === known.me.name);
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/jobs" }, "Jobs")),
       head(titleOf(job), h("span", { class: "actions" }, pill(job.status), h("span", { class: "tag" }, job.kind),
         job.title && h("span", {}, job.name), h("span", { class: "mono" }, job.id),
         job.owner && h("span", {}, `by ${job.owner}`)),
-        !hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
+        mayStop && !hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
           if (!await confirm("Cancel this job?", "Its running tasks will stop, and its temporary data will be deleted.",
             "Cancel job")) return;
           await ask(address, { method: "DELETE" });
           toast("Job cancelled.");
           refresh();
         }) }, "Cancel"),
-        hasEnded(job.status) && h("button", { type: "button", onclick: act(async () => {
+        mayStart && hasEnded(job.status) && h("button", { type: "button", onclick: act(async () => {
           const started = await ask(`${address}/restart`, { method: "POST" });
           toast("Job restarted.");
           location.hash = `#/jobs/${path(started.id)}`;
         }) }, job.kind === "workflow" && job.status !== "Completed" ? "Continue" : "Run again"),
-        hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
+        mayStop && hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
           if (!await confirm("Delete this job?",
             `Its result and spec will be deleted too${job.kind === "workflow" ? ", and so will the jobs of its steps" : ""}. `
             + "Datasets and models that it created are retained.", "Delete job")) return;
@@ -100,7 +102,7 @@ export default async (root, context, { id }) => {
           toast("Job deleted.");
           location.hash = "#/jobs";
         }) }, "Delete"),
-        h("a", { class: "button", href: `#/jobs/new?from=${path(job.id)}` }, "Edit as new")),
+        mayStart && h("a", { class: "button", href: `#/jobs/new?from=${path(job.id)}` }, "Edit as new")),
       h("div", { class: "stack" },
         known.failure && fault(known.failure),
         job.error && h("div", { class: "fault", role: "alert" }, h("strong", {}, job.error.message), job.error.task && h("p", {}, "Task ", h("code", {}, job.error.task)), job.error.blob && h("p", {}, "Object ", h("code", {}, job.error.blob)), job.error.advice && h("p", {}, h("b", {}, "What to do: "), job.error.advice)),
@@ -152,9 +154,8 @@ export default async (root, context, { id }) => {
   const refresh = context.every(1000, async () => {
     try {
       if (known.job && hasEnded(known.job.status) && (known.result || !known.job.output)) return await Promise.all([refreshMembers(), refreshLog()]);
-      const job = await ask(address);
-      known.job = job;
-      known.failure = null;
+      const [job, me] = await Promise.all([ask(address), known.me ?? ask("api/me")]);
+      Object.assign(known, { job, me, failure: null });
       context.title(titleOf(job));
       if (panels[job.kind] && !known.panel) {
         const { default: open } = await import(panels[job.kind]);

@@ -4,9 +4,9 @@ import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { ago, count, plural } from "../format.js";
 import { allDatasets, copiesToggle, nodeLink } from "../parts/catalog.js";
-import { card, fault, head, message, pill, recordTable, searchField } from "../parts/common.js";
+import { card, fault, head, maySubmit, message, pill, recordTable, searchField } from "../parts/common.js";
 import { exportDownload } from "../parts/export.js";
-import { noData } from "../parts/job-form.js";
+import { noData, nothingVisible } from "../parts/job-form.js";
 import { lineageGraph } from "../parts/lineage-graph.js";
 
 // The layout of more would block the page for seconds.
@@ -39,7 +39,7 @@ const row = (node, names) => h("tr", { key: node.id },
     node.jobId && [" · ", h("a", { href: `#/jobs/${path(node.jobId)}`, "aria-label": `Open the job of ${node.name}` }, "Job")]));
 
 export default (root, context, { id: focus }) => {
-  let all = null, copies = new Set(), failure = null, search = "", showsCopies = false;
+  let all = null, me = null, copies = new Set(), failure = null, search = "", showsCopies = false;
   const graph = lineageGraph();
 
   const focusNote = () => {
@@ -58,7 +58,8 @@ export default (root, context, { id: focus }) => {
 
   const draw = () => {
     if (!all?.length) {
-      morph(root, [head("Lineage", !all && !failure && "Loading"), failure && fault(failure), all && noData(context, () => refresh())]);
+      morph(root, [head("Lineage", !all && !failure && "Loading"), failure && fault(failure),
+        all && (maySubmit(me) ? noData(context, () => refresh()) : nothingVisible())]);
       return;
     }
     const nodes = focus ? relatedTo(focus, all) : all.filter(node => showsCopies || !copies.has(node.id));
@@ -85,6 +86,7 @@ export default (root, context, { id: focus }) => {
   const refresh = context.every(15000, async () => {
     try {
       const [lineage, datasets] = await Promise.all([call("api/lineage", { signal: context.signal }), allDatasets(context.signal)]);
+      if (lineage.nodes.length === 0) me ??= await call("api/me", { signal: context.signal });
       all = lineage.nodes;
       copies = new Set(datasets.filter(one => one.isCopy).map(one => `datasets/${one.name}`));
       failure = null;
