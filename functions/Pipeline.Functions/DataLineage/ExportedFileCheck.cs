@@ -4,7 +4,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.DataLineage;
 
-/// <summary>Compares the exported files of one lineage with what their jobs wrote. A job's record says nothing about another version.</summary>
+/// <summary>Compares the exported files of one lineage with what their jobs wrote.</summary>
 internal sealed class ExportedFileCheck(DatasetCatalog datasets, TimeProvider time)
 {
     /// <summary>External storage must not hold up the states of the app's own tables for longer.</summary>

@@ -1,7 +1,5 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.DurableTask.Client;
-using Microsoft.Extensions.Caching.Memory;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
@@ -12,12 +10,10 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
 {
     private const int RecentJobs = 200;
     private const int ParallelReads = 8;
-    private const int MaxCachedUses = 20_000;
 
-    // For each app in this process, what its recent jobs read and write. A job's spec does not change.
-    private static readonly ConditionalWeakTable<JobService, MemoryCache> s_uses = [];
+    private readonly SpecUses _specs = new(jobs);
 
-    public async Task AddToAsync(LineageGraph graph, CancellationToken ct)
+    public async Task AddToAsync(LineageGraph graph, IReadOnlyList<ScheduleView> visibleSchedules, CancellationToken ct)
     {
         var recent = (await jobs.ListAsync(client, null, null, RecentJobs, null, ct)).Jobs;
         var writers = graph.Nodes.Where(node => node.JobId is not null).ToList();
@@ -25,8 +21,8 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         var (uses, listed) = (new List<DataUse>[ids.Count], recent.ToDictionary(job => job.Id));
         await Parallel.ForAsync(
             0, ids.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct },
-            async (i, token) =>
-                uses[i] = await (listed.TryGetValue(ids[i], out var job) ? CachedUsesAsync(job, token) : UsesAsync(ids[i], token)));
+            async (i, token) => uses[i] =
+                await (listed.TryGetValue(ids[i], out var job) ? _specs.OfListedJobAsync(job, token) : _specs.OfJobAsync(ids[i], token)));
         var usesOf = ids.Zip(uses).ToDictionary();
 
         foreach (var node in writers)
@@ -46,14 +42,45 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
             AddExports(graph, writes, job);
         }
 
-        var scheduled = new List<(ScheduleView Schedule, List<DataUse> Uses)>();
-        foreach (var schedule in (await schedules.ListAsync(client, ct)).Schedules)
-            scheduled.Add((schedule, await UsesAsync(schedule, ct)));
-        var files = await ListRecurringFilesAsync(scheduled.SelectMany(one => one.Uses), ct);
-        await AddOlderExportsAsync(graph, files, seen, ct);
-        foreach (var (schedule, scheduledUses) in scheduled) AddSchedule(graph, schedule, scheduledUses);
-        foreach (var id in files.Select(LineageGraph.IdOutside).Intersect(graph.Ids).ToList())
-            graph[id] = graph[id] with { File = graph[id].File! with { IsRecurring = true } };
+        await AddStandingSpecsAsync(graph, visibleSchedules, seen, ct);
+    }
+
+    private async Task AddStandingSpecsAsync(
+        LineageGraph graph, IReadOnlyList<ScheduleView> visibleSchedules, HashSet<string> seen, CancellationToken ct)
+    {
+        var now = schedules.Time.GetUtcNow();
+        var (recurring, scheduled) = (new RecurringFiles(_specs, now), new List<(ScheduleView Schedule, List<DataUse> Uses)>());
+        foreach (var schedule in visibleSchedules)
+        {
+            if (await FindSpecAsync(schedule, ct) is not { } json) continue;
+            var uses = await _specs.OfRunAsync(json, now, ct);
+            await recurring.AddAsync(json, uses, ct);
+            scheduled.Add((schedule, uses));
+        }
+
+        foreach (var subscription in await new SubscriptionStore(jobs, store).ListUnparsedAsync(ct))
+            await recurring.AddAsync(subscription.Json, await _specs.OfRunAsync(subscription.Json, now, ct), ct);
+        await AddOlderExportsAsync(graph, recurring, seen, ct);
+        // The file with the current date in its name may never be written.
+        foreach (var (schedule, uses) in scheduled)
+            AddSchedule(graph, schedule, Outputs(uses).Where(output => graph[output.Id].File is null || recurring.Contains(output.Id)));
+        foreach (var node in graph.Nodes.ToList())
+        {
+            if (node.File is { } file) graph[node.Id] = node with { File = file with { Kind = recurring.KindOf(node) } };
+        }
+    }
+
+    // Null if the schedule has been deleted meanwhile, or can no longer be read.
+    private async Task<byte[]?> FindSpecAsync(ScheduleView schedule, CancellationToken ct)
+    {
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes((await schedules.GetAsync(client, schedule.Name, ct)).Spec);
+        }
+        catch (Exception e) when (e is SpecException or NotFoundException or StorageException { IsUnavailable: false })
+        {
+            return null;
+        }
     }
 
     // The steps of a workflow are listed as jobs of their own.
@@ -67,16 +94,10 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
             graph[id] = graph[id] with { ExportedBy = job.Id, UpdatedAt = job.UpdatedAt };
     }
 
-    private async Task<List<string>> ListRecurringFilesAsync(IEnumerable<DataUse> scheduled, CancellationToken ct)
-    {
-        var subscribed = (await new SubscriptionStore(jobs, store).ListAsync(ct)).SelectMany(one => one.LeavesBy);
-        return [.. scheduled.SelectMany(use => use.LeavesBy).Union(subscribed).Where(way => WrittenExport.PathIn(way) is not null)];
-    }
-
     // Only for files: tables have their own record of their last write.
-    private async Task AddOlderExportsAsync(LineageGraph graph, List<string> files, HashSet<string> seen, CancellationToken ct)
+    private async Task AddOlderExportsAsync(LineageGraph graph, RecurringFiles files, HashSet<string> seen, CancellationToken ct)
     {
-        var older = files.FindAll(file => graph[LineageGraph.IdOutside(file)].ExportedBy is null);
+        var older = files.Destinations.Where(file => graph[LineageGraph.IdOutside(file)].ExportedBy is null).ToList();
         foreach (var (job, use) in (await Concurrent.SelectAsync(older, file => FindLastExportAsync(file, ct), ct)).SelectMany(one => one))
         {
             foreach (var id in LineageGraph.OutputsOf(use).Where(seen.Add)) AddRun(graph, use, id, job);
@@ -89,7 +110,8 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
     {
         if (await LastExport.FindAsync(store, file, ct) is not { JobId: var id } || JobId.Fault(id) is not null) return [];
         var job = await jobs.Access.AllowsAsync(DataUse.Result(id), ct) ? await jobs.FindAsync(client, id, ct) : null;
-        return job is null || !IsRun(job) ? [] : (await UsesAsync(id, ct)).Where(use => use.LeavesBy.Contains(file)).Select(use => (job, use));
+        if (job is null || !IsRun(job)) return [];
+        return (await _specs.OfJobAsync(id, ct)).Where(use => use.LeavesBy.Contains(file)).Select(use => (job, use));
     }
 
     private static IEnumerable<(DataUse Use, string Id)> Outputs(List<DataUse> uses) =>
@@ -118,59 +140,16 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         Connect(graph, use, id);
     }
 
-    private static void AddSchedule(LineageGraph graph, ScheduleView schedule, List<DataUse> uses)
+    private static void AddSchedule(LineageGraph graph, ScheduleView schedule, IEnumerable<(DataUse Use, string Id)> outputs)
     {
-        foreach (var (use, id) in Outputs(uses))
+        foreach (var (use, id) in outputs)
         {
             Connect(graph, use, id);
             graph[id] = graph[id] with { Schedules = [.. (graph[id].Schedules ?? []).Union([schedule.Name])] };
-            // A run that was rejected has no job. One that failed may be older than the recent ones, and so not be the node's job.
+            // A run that was rejected has no job, and one that failed may be older than the recent ones.
             if (schedule.Last is { Error: { } error } last && !(graph[id].UpdatedAt > last.Time) && graph[id].State != LineageState.Running
-                && (last.JobId is null || graph[id].JobId is null || graph[id].JobId == graph[id].ExportedBy))
+                && (last.JobId is null || graph[id].JobId is null))
                 graph[id] = graph[id] with { State = LineageState.Failed, Detail = error, JobId = last.JobId };
-        }
-    }
-
-    // Only for jobs that the user may see. A path outside the app is not cached: it may name a person, whom an erasure removes.
-    private async Task<List<DataUse>> CachedUsesAsync(JobView job, CancellationToken ct)
-    {
-        var cache = s_uses.GetValue(jobs, _ => new MemoryCache(new MemoryCacheOptions { SizeLimit = MaxCachedUses }));
-        if (cache.Get<List<DataUse>>((job.Id, job.CreatedAt)) is { } cached) return cached;
-        var uses = await UsesAsync(job.Id, ct);
-        if (uses.Count > 0 && uses.TrueForAll(use => use.LeavesBy.Count == 0 && !use.InputDatasets.Any(ConnectedName.Is)))
-        {
-            uses = uses.ConvertAll(use => new DataUse("", use.Inputs, use.Outputs) { Action = use.Action?.Split(' ')[0] });
-            cache.Set((job.Id, job.CreatedAt), uses, new MemoryCacheEntryOptions { Size = uses.Count });
-        }
-        return uses;
-    }
-
-    private Task<List<DataUse>> UsesAsync(ScheduleView schedule, CancellationToken ct) => UsesAsync(async () =>
-    {
-        var json = JsonSerializer.SerializeToUtf8Bytes((await schedules.GetAsync(client, schedule.Name, ct)).Spec);
-        return (await jobs.ExpandAsync(jobs.Read(json), ct, isStep: true)).Spec;
-    });
-
-    private Task<List<DataUse>> UsesAsync(string jobId, CancellationToken ct) =>
-        UsesAsync(async () => jobs.Read(await jobs.GetSpecAsync(jobId, ct)).Spec);
-
-    // A spec that was deleted, is no longer valid, or may not be read here, tells nothing.
-    private async Task<List<DataUse>> UsesAsync(Func<Task<JobSpec>> read)
-    {
-        try
-        {
-            var spec = await read();
-            return spec.Kind == WorkflowSpec.Kind ? [.. UsesOf(WorkflowGraph.Of(spec, jobs))] : [jobs.KindOf(spec).Use(spec, "")];
-        }
-        catch (Exception e) when (e is SpecException or NotFoundException or StorageException { IsUnavailable: false })
-        {
-            return [];
-        }
-
-        static IEnumerable<DataUse> UsesOf(WorkflowGraph graph)
-        {
-            Nesting.EnsureStack();
-            return graph.Jobs.SelectMany(step => step.Nested is { } nested ? UsesOf(nested) : [step.Use]);
         }
     }
 }

@@ -25,12 +25,13 @@ public sealed class LineageFunctions(
         var graph = new LineageGraph();
         var catalog = datasets.ForStatement();
         await new StoredLineage(catalog, models, streams).AddToAsync(graph, cancellationToken);
-        await new JobLineage(jobs, schedules, datasets.Store, client).AddToAsync(graph, cancellationToken);
+        var scheduled = (await schedules.ListAsync(client, cancellationToken)).Schedules;
+        await new JobLineage(jobs, schedules, datasets.Store, client).AddToAsync(graph, scheduled, cancellationToken);
         graph.AddFreshness(await new FreshnessMonitor(datasets, schedules.Time).ReadAsync(cancellationToken));
         graph.Retain([.. await datasets.Access.FilterAsync(graph.Ids, id => id, cancellationToken)]);
         var health = new LineageHealth(catalog, schedules.Time);
         var nodes =
             await Concurrent.SelectAsync(graph.ToView().Nodes, node => health.AddToAsync(node, cancellationToken), cancellationToken);
-        return Responses.Ok(new LineageView(nodes));
+        return Responses.Ok(new LineageView(nodes) { Schedules = scheduled });
     }
 }

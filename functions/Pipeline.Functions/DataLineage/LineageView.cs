@@ -5,7 +5,11 @@ namespace Pipeline.DataLineage;
 
 /// <summary>What feeds what.</summary>
 /// <param name="Nodes">Each after its inputs, unless they form a cycle.</param>
-internal sealed record LineageView(IReadOnlyList<LineageNode> Nodes);
+internal sealed record LineageView(IReadOnlyList<LineageNode> Nodes)
+{
+    /// <summary>The schedules that the user may see, also those that write no node.</summary>
+    public IReadOnlyList<ScheduleView> Schedules { get; init; } = [];
+}
 
 /// <summary>A dataset, view, stream or model, or where their rows come from or go to.</summary>
 /// <param name="Id">Its container and name: <c>datasets/sales</c>, <c>models/churn</c>, <c>streams/vwap</c>, <c>hubs/trades</c>.</param>
@@ -57,8 +61,22 @@ internal sealed record LineageFile(string Path)
     /// <summary>How the file compares with what its job wrote.</summary>
     public ExportedFileStatus Status { get; init; }
 
-    /// <summary>Whether a subscription or a schedule exports the file.</summary>
-    public bool IsRecurring { get; init; }
+    /// <summary>Why the file is exported.</summary>
+    public ExportKind Kind { get; init; }
+}
+
+/// <summary>Why a file is exported.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<ExportKind>))]
+internal enum ExportKind
+{
+    /// <summary>Somebody has submitted the file's job.</summary>
+    Manual,
+
+    /// <summary>Each run of a subscription or a schedule replaces the file.</summary>
+    Recurring,
+
+    /// <summary>One such run has written the file, and no other will, as with a date in the file's name.</summary>
+    Snapshot,
 }
 
 /// <summary>An exported file as an artifact of its job.</summary>

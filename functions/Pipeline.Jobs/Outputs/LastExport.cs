@@ -10,8 +10,17 @@ internal sealed record LastExport(string JobId)
     public const string Folder = ".last-exports";
 
     /// <summary>The record of an entry of <see cref="DataUse.LeavesBy"/>; null if there is none.</summary>
-    public static Task<LastExport?> FindAsync(IObjectStore store, string destination, CancellationToken ct) =>
-        store.TryReadJsonAsync<LastExport>(JobFiles.Container, PathOf(destination), ct);
+    public static async Task<LastExport?> FindAsync(IObjectStore store, string destination, CancellationToken ct)
+    {
+        try
+        {
+            return await store.TryReadJsonAsync<LastExport>(JobFiles.Container, PathOf(destination), ct);
+        }
+        catch (DamagedObjectException)
+        {
+            return null; // The next export replaces the record.
+        }
+    }
 
     public Task WriteAsync(IObjectStore store, string destination, CancellationToken ct) =>
         WorkflowFiles.WriteAsync(store, PathOf(destination), this, ct);

@@ -6,7 +6,7 @@ namespace Pipeline.Jobs;
 /// <summary>The file that one run of a COPY TO has written.</summary>
 /// <param name="Name">The file, behind a connection.</param>
 /// <param name="Run">The job's run.</param>
-/// <param name="ETags">The file's ETag after each write. A task that runs twice writes the rows twice, and either write may be last.</param>
+/// <param name="ETags">The file's ETag after each write. A task may run twice, and either write may be the last.</param>
 internal sealed record WrittenExport(ConnectedName Name, string Run, IReadOnlyList<string> ETags)
 {
     private const string Noun = "the file ";

@@ -344,6 +344,10 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         return detailed == view || await jobs.Access.AllowsAsync(DataUse.Result(id), ct) ? detailed : view;
     }
 
+    /// <summary>Whether a job's id is that of a run at a schedule's time, also in a backfill, or of a step of such a run.</summary>
+    internal static bool IsRunId(string jobId) => jobId.Split('-')
+        .Any(part => DateTime.TryParseExact(part, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _));
+
     private static bool IsActive(JobView? job) => job is { Status: JobStatus.Pending or JobStatus.Running or JobStatus.Suspended };
 
     private async Task<bool> IsOrphanAsync(StoredSchedule schedule, CancellationToken ct) =>

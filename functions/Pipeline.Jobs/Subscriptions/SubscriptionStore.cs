@@ -57,7 +57,8 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
         await rejected.AddAsync(id, SpecValue.Shorten(subscription.Name), subscription.Kind ?? "batch", error, ct);
     }
 
-    private async Task<List<Subscription>> ListUnparsedAsync(CancellationToken cancellationToken)
+    /// <summary>All subscriptions, with only their names and specs.</summary>
+    public async Task<List<Subscription>> ListUnparsedAsync(CancellationToken cancellationToken)
     {
         var all = new List<Subscription>();
         await foreach (var blob in store.ListSortedAsync(JobFiles.Container, Folder, cancellationToken))

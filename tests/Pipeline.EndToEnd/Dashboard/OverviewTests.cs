@@ -75,7 +75,7 @@ public sealed class OverviewTests(DashboardSite site)
     }
 
     [SkippableFact]
-    public async Task RecurringFiles_AreListedWhenEditedOrDeleted_AndStaleSingleExportsAreOneItem()
+    public async Task Files_AreListedWhenStale_AndRecurringOnesWhenEditedOrDeleted()
     {
         await site.AppAsync();
         var reports = Directory.CreateTempSubdirectory("pipeline-reports-");
@@ -96,24 +96,53 @@ public sealed class OverviewTests(DashboardSite site)
                 await app.ExecuteAsync(export);
             }
 
-            await app.ExecuteAsync([.. Enumerable.Range(1, 3).Select(day => $"copy stock to 'reports:day{day}.csv'")]);
+            await app.ExecuteAsync([.. Enumerable.Range(1, 2).Select(day => $"copy stock to 'reports:day{day}.csv'")]);
             await app.ExecuteAsync("insert into stock values (7)");
-            foreach (var name in new[] { "edited.csv", "day3.csv" }) await File.WriteAllTextAsync(Path.Combine(reports.FullName, name), "x");
+            foreach (var name in new[] { "edited.csv", "day2.csv" })
+                await File.WriteAllTextAsync(Path.Combine(reports.FullName, name), "x");
             foreach (var name in new[] { "gone.csv", "day1.csv" }) File.Delete(Path.Combine(reports.FullName, name));
 
             await using var tab = await site.OpenAsync("", app: app);
 
             await tab.SeesAsync("3 things need attention");
             var items = await tab.Labelled("Needs attention").Locator("> li").AllInnerTextsAsync();
-            Assert.Matches(@"(?s)^Stale\s+the file reports:day3.*has changed.*modified.*Also affects the file reports:day2\.csv\.$", items[0]);
+            Assert.Matches(@"(?s)^Stale\s+the file reports:day2.*has changed.*modified.*has edits.*delete its job\.$", items[0]);
             Assert.Matches(@"(?s)^Missing\s+the file reports:gone.*deleted or moved.*What to do: Run its job again", items[1]);
-            Assert.Matches(@"(?s)^Unknown\s+the file reports:edited.*modified or replaced.*What to do: Save any edits", items[2]);
+            Assert.Matches(@"(?s)^Unknown\s+the file reports:edited.*modified or replaced.*What to do: If the file has edits", items[2]);
             await tab.LooksRightAsync("overview-files");
         }
         finally
         {
             reports.Delete(recursive: true);
         }
+    }
+
+    [SkippableFact]
+    public async Task Schedules_AreListedWithoutTheirJobs_AndAStaleSnapshotIsNot()
+    {
+        const string Lineage = """
+            { "nodes": [
+                { "id": "external/a", "kind": "external", "name": "old", "inputs": [], "state": "Stale",
+                  "file": { "path": "lake:old.csv", "status": "Unchanged", "kind": "Snapshot" } },
+                { "id": "datasets/v", "kind": "materialized view", "name": "v", "inputs": [], "state": "Stale", "schedules": ["resting"] },
+                { "id": "datasets/t", "kind": "dataset", "name": "t", "inputs": [], "state": "Failed", "schedules": ["loads"] }],
+              "schedules": [
+                { "name": "checks", "status": "Active", "last": { "jobId": "long-ago", "status": "Failed", "error": "2 rows are bad." } },
+                { "name": "loads", "status": "Active", "last": { "status": "Failed", "error": "No connection." } },
+                { "name": "resting", "status": "Paused", "last": { "status": "Failed", "error": "Known." } }] }
+            """;
+
+        await using var tab = await site.OpenAsync("", prepare: async page =>
+        {
+            await page.RouteAsync("**/api/lineage", route => route.FulfillAsync(new() { Body = Lineage }));
+            await page.RouteAsync("**/api/jobs?*", route => route.FulfillAsync(new() { Body = """{ "jobs": [] }""" }));
+        });
+
+        await tab.SeesAsync("3 things need attention");
+        var items = await tab.Labelled("Needs attention").Locator("> li").AllInnerTextsAsync();
+        Assert.Matches(@"(?s)^Failed\s+t\b.*Its schedule.*run its schedule loads now", items[0]);
+        Assert.Matches(@"(?s)^Failed\s+checks\s+schedule.*2 rows are bad", items[1]);
+        Assert.Matches(@"(?s)^Stale\s+v\b.*Resume its schedule resting", items[2]);
     }
 
     [SkippableFact]

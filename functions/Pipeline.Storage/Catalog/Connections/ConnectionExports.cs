@@ -20,7 +20,7 @@ internal sealed class ConnectionExports(DatasetCatalog catalog)
         ObjectName.CheckPath(file.Table, allowsColons: true);
         if (DatasetFolders.IsHiddenFile($"{file.Connection}/{file.Table}"))
             throw new StorageException($"Readers would not find '{file.Table}'. Use names that do not start with '_' or '.'.");
-        if (await new ConnectedTables(catalog, catalog.Log).FindEnclosingAsync(file, ct) is var (table, marker))
+        if (await FindEnclosingAsync(file, ct) is var (table, marker))
             throw new StorageException($"'{table}' is {marker.Kind}. Export to another folder.");
     }
 
@@ -41,6 +41,20 @@ internal sealed class ConnectionExports(DatasetCatalog catalog)
 
     /// <summary>Opens a version of a file. Reading fails if the file is replaced meanwhile.</summary>
     public Stream Open(ConnectedName file, ObjectInfo version) => new ObjectStream(ConnectionOf(file).Store, version, RangeBytes);
+
+    // The request that fails names a folder that the user has never heard of.
+    private async Task<(ConnectedName Table, TableMarker Marker)?> FindEnclosingAsync(ConnectedName file, CancellationToken ct)
+    {
+        try
+        {
+            return await new ConnectedTables(catalog, catalog.Log).FindEnclosingAsync(file, ct);
+        }
+        catch (StorageException e) when (e.IsUnavailable)
+        {
+            var message = $"'{file}' cannot be written, as its storage is unavailable. {e.Message}";
+            throw new StorageException(message, e) { IsUnavailable = true, MayHeal = e.MayHeal, Code = e.Code };
+        }
+    }
 
     private StorageConnection ConnectionOf(ConnectedName file) =>
         (catalog.Connections ?? throw new StorageException("This app has no connections.")).Get(file.Connection);

@@ -42,12 +42,9 @@ public sealed class ExportedFileStateTests : IAsyncLifetime
     [Fact]
     public async Task State_IsTheWorstOfTheFileAndItsSources()
     {
-        await _sales.SubscribeAsync("daily", "copy sales to 's3:edited.csv'");
         await _session.RunAsync("copy sales to 's3:edited.csv'", "copy sales to 's3:gone.csv'", "copy sales to 's3:kept.csv'");
         await _bucket.WriteAsync(Bucket, "edited.csv", new MemoryStream([1]), WriteCondition.None, default);
         await _bucket.DeleteAsync(Bucket, "gone.csv", default);
-        Assert.Equal([true, false, false], (await FilesAsync()).Select(node => node.File!.IsRecurring));
-        await _session.SendAsync(HttpMethod.Delete, "subscriptions/daily");
 
         await AssertStatesAsync(edited: "Unknown", kept: "Fresh", unreachable: "Unknown");
         await _session.RunAsync("insert into sales values ('s', 1)");
@@ -67,12 +64,46 @@ public sealed class ExportedFileStateTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Kind_SaysWhetherALaterRunReplacesTheFile_AndNoFileOfTodayIsInvented()
+    {
+        await _sales.SubscribeAsync("daily", "copy sales to 's3:subscribed.csv'");
+        await _session.RunAsync("copy sales to 's3:manual.csv'", "copy sales to 's3:subscribed.csv'");
+        var farHour = _cluster.Clock.GetUtcNow().AddHours(12).Hour;
+        Assert.Equal(new Reply.Done(), await _session.SendAsync(HttpMethod.Post, "jobs", $$"""
+            { "kind": "workflow", "name": "nightly", "schedule": "0 {{farHour}} * * *", "steps": {
+              "dated": { "kind": "batch", "query": "copy sales to $file", "parameters": { "file": "s3:at/{yesterday}.csv" } },
+              "fixed": { "kind": "batch", "query": "copy sales to 's3:scheduled.csv'" } } }
+            """));
+
+        _cluster.Clock.Advance(TimeSpan.FromDays(1));
+        await _cluster.AnyHost().Get<ScheduleService>().StartDueAsync(_cluster.Hub.Client, default);
+        await _cluster.SettleAsync();
+        _cluster.Clock.Advance(TimeSpan.FromDays(1));
+
+        var files = await FilesAsync();
+        Assert.Equal([ExportKind.Snapshot, ExportKind.Manual, ExportKind.Recurring, ExportKind.Recurring], files.Select(n => n.File!.Kind));
+        Assert.All(files, file => Assert.Equal("Fresh Unchanged download", Describe(file)));
+    }
+
+    [Fact]
+    public async Task Export_ToStorageThatIsUnavailable_NamesItsFile()
+    {
+        _bucket.BeforeLookup = _ => throw new StorageException("503") { IsUnavailable = true, MayHeal = true };
+        var exports = new ConnectionExports(_cluster.AnyHost().Get<DatasetCatalog>());
+
+        var error = await Assert.ThrowsAsync<StorageException>(() => exports.CheckAsync(ConnectedName.Parse("s3:a.csv")!, default));
+
+        Assert.StartsWith("'s3:a.csv' cannot be written", error.Message, StringComparison.Ordinal);
+        Assert.True(error.IsOutage);
+    }
+
+    [Fact]
     public async Task Storage_ThatDoesNotRespond_IsWaitedForOnce()
     {
         var (clock, never) = (new ClusterClock(), new TaskCompletionSource<ObjectInfo?>().Task);
         _silent.Setup(store => store.FindAsync(Bucket, It.IsAny<string>(), It.IsAny<CancellationToken>()))
             .Returns((string _, string _, CancellationToken ct) => never.WaitAsync(ct));
-        var check = new ExportedFileCheck(_cluster.Hosts[0].Services.GetRequiredService<DatasetCatalog>(), clock);
+        var check = new ExportedFileCheck(_cluster.AnyHost().Get<DatasetCatalog>(), clock);
 
         var first = check.CheckAsync(new WrittenExport(ConnectedName.Parse("silent:a.csv")!, "run", ["1"]), default);
         clock.Advance(ExportedFileCheck.Timeout);

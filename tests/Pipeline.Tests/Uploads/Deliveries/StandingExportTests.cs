@@ -55,13 +55,20 @@ public sealed class StandingExportTests(SharedCluster shared) : IClassFixture<Sh
             "then-rejected.csv Stale",
         ];
         Assert.Equal(expected, before.Select(node => $"{node.Download!.Artifact} {node.State}"));
-        Assert.Equal(JsonSerializer.Serialize(before.Skip(1)), JsonSerializer.Serialize(await FilesAsync()));
+        // Once its job is old, only the schedule shows the failure.
+        var after = await FilesAsync();
+        Assert.True(after[3] is { State: LineageState.Stale, Download.Artifact: "then-failed.csv" });
+        Assert.Equal(JsonSerializer.Serialize<LineageNode[]>([.. before[1..4], after[3], before[5]]), JsonSerializer.Serialize(after));
+
+        var schedules = (await folder.SendAsync<LineageView>(HttpMethod.Get, "lineage")).Schedules;
+        Assert.Equal(["codes Failed", "yearly Completed"], schedules.Select(schedule => $"{schedule.Name} {schedule.Last!.Status}"));
 
         var users = _cluster.Hosts[0].Services.GetRequiredService<UserKeys>();
         var (anna, ben) = (await users.AddAsync("anna", "analyst", null, default), await users.AddAsync("ben", "analyst", null, default));
         await _session.RunAsync("grant select on sales to anna");
         _cluster.Clock.Advance(UserStore.KeptFor);
         Assert.Equal(5, (await FilesAsync(anna.Key)).Count(node => node.Download is not null));
+        Assert.Equal("codes", Assert.Single((await folder.SendAsync<LineageView>(HttpMethod.Get, "lineage", key: ben.Key)).Schedules).Name);
         Assert.Equal(["lake:then-failed.csv", "lake:then-rejected.csv"], (await FilesAsync(ben.Key)).Select(node => node.File!.Path));
 
         async Task RunSubscriptionAsync(string table)

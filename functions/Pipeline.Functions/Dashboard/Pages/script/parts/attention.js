@@ -1,20 +1,17 @@
-// What needs attention in an app, and what to do about it. A cause is listed once, with what it affects.
+// What needs attention in an app. A cause is listed once, with what it affects.
 
 import { path } from "../api.js";
-import { hasEnded, titleOf } from "./common.js";
+import { hasEnded, schedulePage, titleOf } from "./common.js";
+import { isInDoubt, remedyOf } from "./remedies.js";
 
 const DAY = 86_400_000;
 const PROBLEMS = ["Failed", "Degraded", "Paused", "Stale"], ORDER = [...PROBLEMS, "Missing", "Unknown"];
-const needsAttention = node => PROBLEMS.includes(node.state);
 
-const FILE_REMEDIES = {
-  Missing: "Run its job again, unless the file was meant to be taken away.",
-  Modified: "Save any edits under another name, as the next export replaces the file. Then run its job again.",
-  Unreachable: "Ask an operator to check the file's connection.",
-};
+// A snapshot is meant to keep the rows of its time.
+const needsAttention = node => PROBLEMS.includes(node.state) && !(node.state === "Stale" && node.file?.kind === "Snapshot");
 
 // People rely on the file of a subscription or a schedule. Any other file is theirs to edit or delete.
-const isDoubtfulFile = node => ["Missing", "Unknown"].includes(node.state) && node.file?.isRecurring && node.file.status in FILE_REMEDIES;
+const isDoubtfulFile = node => ["Missing", "Unknown"].includes(node.state) && node.file?.kind === "Recurring" && isInDoubt(node);
 
 // A table inherits being stale or degraded. It is a cause itself if it has a problem that its inputs have not.
 const isCause = (node, inputs) => {
@@ -31,33 +28,7 @@ const affectedBy = (cause, outputsOf) => {
   return [...found].slice(1);
 };
 
-const staleRemedy = node => {
-  if (node.schedules?.length > 0) return `Its schedule ${node.schedules[0]} will bring it up to date, unless that is paused or fails.`;
-  if (node.kind === "materialized view") return "Refresh the view, or give it a schedule.";
-  if (node.kind === "view") return "Edit the view, or bring back what it reads.";
-  return node.kind === "model"
-      ? "Train the model again, if the new rows matter." : "Run its job again, or deliver the data that it waits for.";
-};
-
-const degradedRemedy = node => node.kind === "materialized view" ? "Correct the rows that the view reads, and refresh the view."
-  : "Open the table, whose page has the files and checks in question.";
-
-const remedyOf = (node, job, dataset) => {
-  if (isDoubtfulFile(node)) return FILE_REMEDIES[node.file.status];
-  if (node.state === "Paused") return "Resume the stream when its events should be processed again.";
-  if (node.state === "Stale") return staleRemedy(node);
-  if (node.state === "Degraded") return dataset?.unloaded?.[0]?.remedy ?? degradedRemedy(node);
-  if (job?.status === "Failed") return job.error?.advice || "Correct the cause, and run its job again.";
-  return node.kind === "stream" ? "The stream's page has its alarms and dead letters." : "Correct the cause, and run its job again.";
-};
-
-// Single exports of one source, such as a file for each day, become stale together. They are one item, under the latest file.
-const groupFiles = causes => {
-  const keyOf = node => node.state === "Stale" && node.file && !node.file.isRecurring ? `files of ${node.inputs}` : node.id;
-  return [...Map.groupBy(causes, keyOf).values()].map(group => group.sort((a, b) => new Date(b.updatedAt) - new Date(a.updatedAt)));
-};
-
-const ofNodes = (nodes, jobs, datasets) => {
+const ofNodes = ({ nodes, jobs, datasets, schedules }) => {
   const [byId, jobsById] = [nodes, jobs].map(all => new Map(all.map(one => [one.id, one])));
   const datasetsById = new Map(datasets.map(one => [`datasets/${one.name}`, one]));
   const outputsOf = new Map([...Map.groupBy(nodes.flatMap(node => node.inputs.map(input => [input, node])), ([input]) => input)]
@@ -66,13 +37,25 @@ const ofNodes = (nodes, jobs, datasets) => {
   const wasNeverCreated = node => node.kind === "dataset" && !datasetsById.has(node.id) && jobsById.get(node.jobId)?.status === "Failed";
   const causes = nodes.filter(node => needsAttention(node) && !datasetsById.get(node.id)?.isCopy && !wasNeverCreated(node)
     && isCause(node, node.inputs.map(id => byId.get(id)).filter(Boolean)));
-  return groupFiles([...causes, ...nodes.filter(isDoubtfulFile)]).map(([node, ...others]) => {
-    const remedy = remedyOf(node, jobsById.get(node.jobId), datasetsById.get(node.id));
+  return [...causes, ...nodes.filter(isDoubtfulFile)].map(node => {
+    const own = schedules.filter(one => node.schedules?.includes(one.name));
+    const schedule = own.find(one => one.last?.error) ?? own.find(one => one.status !== "Paused") ?? own[0];
+    const remedy = remedyOf(node, { job: jobsById.get(node.jobId), dataset: datasetsById.get(node.id), schedule });
     const reason = (node.detail ?? node.warnings?.[0])?.replace(remedy, "").trim();
-    const affected = [...others, ...affectedBy(node, outputsOf)];
-    return { key: node.id, state: node.state, node, jobId: node.jobId, reason, remedy, affected };
+    return { key: node.id, state: node.state, node, jobId: node.jobId, schedule, reason, remedy, affected: affectedBy(node, outputsOf) };
   });
 };
+
+// A schedule may write no table, and its last job may be older than the jobs that the page reads.
+const ofSchedules = (schedules, listed) => schedules.flatMap(({ name, status, last, pauseReason }) => {
+  const item = { key: `schedules/${name}`, title: name, subtitle: "schedule", href: schedulePage(name), affected: [] };
+  if (pauseReason) return { ...item, state: "Paused", reason: pauseReason, remedy: "Submit its spec again, to become its owner." };
+  const hasFailed = status !== "Paused" && (last?.status === "Failed" || last?.error);
+  const showsFailure = ({ state, node }) => (state === "Failed" && node.schedules?.includes(name))
+    || (["Failed", "Degraded"].includes(state) && last.jobId && node.jobId?.startsWith(last.jobId));
+  if (!hasFailed || listed.some(showsFailure)) return [];
+  return { ...item, state: "Failed", jobId: last.jobId, reason: last.error, remedy: "Correct the cause, and run the schedule now." };
+});
 
 // A failure is over once the same job has run again. A step's failure is that of its workflow.
 const ofJobs = (jobs, known) => {
@@ -91,8 +74,8 @@ const ofJobs = (jobs, known) => {
 };
 
 /** The items, the worst first. `jobs` are the newest first. Each has `state`, `reason`, `remedy`, `affected`, and a `node` or a `title`. */
-export const attention = ({ nodes, jobs, datasets }) => {
-  const items = ofNodes(nodes, jobs, datasets);
-  return [...items, ...ofJobs(jobs, new Set(items.map(item => item.jobId)))].sort((a, b) =>
+export const attention = known => {
+  const ofData = ofNodes(known), items = [...ofData, ...ofSchedules(known.schedules, ofData)];
+  return [...items, ...ofJobs(known.jobs, new Set(items.map(item => item.jobId)))].sort((a, b) =>
       ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
 };

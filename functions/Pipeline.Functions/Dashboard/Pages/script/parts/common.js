@@ -1,13 +1,15 @@
 // Small things that all views show.
 
 import { h, icon } from "../dom.js";
-import { Gone } from "../api.js";
+import { Gone, path } from "../api.js";
 
 const tones = { Pending: "warn", Running: "busy", Suspended: "warn", Completed: "good", Failed: "bad", Canceled: "", Paused: "warn",
   Up: "good", Draining: "warn", Down: "bad", Interrupted: "warn", Retrying: "warn", Reused: "good",
   Fresh: "good", Stale: "warn", Degraded: "degraded", Missing: "bad" };
 
 export const hasEnded = status => status === "Completed" || status === "Failed" || status === "Canceled";
+
+export const schedulePage = name => `#/jobs/+schedule/${path(name)}`;
 
 /** Whether a user, as `api/me` describes them, may start any job. */
 export const maySubmit = me => me?.role === "submitter" || me?.role === "operator";

@@ -3,7 +3,7 @@
 import { call, path } from "../api.js";
 import { h } from "../dom.js";
 import { duration, moment } from "../format.js";
-import { act, card, confirm, message, pill, recordTable, toast } from "./common.js";
+import { act, card, confirm, message, pill, recordTable, schedulePage, toast } from "./common.js";
 
 /** A schedule with its latest `runs`. */
 export const loadSchedule = async (name, top, signal) => {
@@ -12,7 +12,7 @@ export const loadSchedule = async (name, top, signal) => {
   return { ...schedule, runs: runs.slice(0, top) };
 };
 
-const scheduleLink = ({ name }) => h("a", { href: `#/jobs/+schedule/${path(name)}` }, h("b", {}, name));
+const scheduleLink = ({ name }) => h("a", { href: schedulePage(name) }, h("b", {}, name));
 const runLink = run => run.jobId ? h("a", { href: `#/jobs/${path(run.jobId)}` }, moment(run.time)) : moment(run.time);
 export const nextRun = schedule => schedule.status === "Paused" ? pill("Paused") : moment(schedule.next);
 

@@ -5,11 +5,11 @@ import { h, morph } from "../dom.js";
 import { ago, count, moment, plural } from "../format.js";
 import { attention } from "../parts/attention.js";
 import { allDatasets, nodeLink } from "../parts/catalog.js";
-import { bar, card, fault, hasEnded, head, message, pill, titleOf } from "../parts/common.js";
+import { bar, card, fault, hasEnded, head, maySubmit, message, pill, schedulePage, titleOf } from "../parts/common.js";
 import { exportDownload, isExport, isFile } from "../parts/export.js";
 import { share, standing, tone } from "./jobs.js";
 
-const MAX_ITEMS = 8, MAX_AFFECTED = 5;
+const MAX_JOBS = 100, MAX_ITEMS = 8, MAX_AFFECTED = 5;
 // The states take a request for each table, so they are read far less often than the jobs.
 const STATES_EVERY = 60_000, STATES_AT_MOST_EVERY = 10_000, BUSY_JOBS_EVERY = 3_000, IDLE_JOBS_EVERY = 15_000;
 
@@ -22,13 +22,14 @@ const affects = nodes => nodes.length > 0 && h("p", { class: "hint" }, "Also aff
   nodes.slice(0, MAX_AFFECTED).map((node, i) => [i > 0 && ", ", nodeLink(node)]),
   nodes.length > MAX_AFFECTED && ` and ${count(nodes.length - MAX_AFFECTED)} more`, ".");
 
-const problem = item => h("li", { key: item.key }, pill(item.state), h("div", { class: "plan" },
+const problem = (item, me) => h("li", { key: item.key }, pill(item.state), h("div", { class: "plan" },
   h("p", { class: "actions spaced" }, item.node ? nodeLink(item.node) : h("a", { href: item.href }, h("b", {}, item.title)),
     h("span", { class: "hint" }, item.node?.kind.replace("dataset", "table") ?? item.subtitle),
     (item.state === "Failed" || isFile(item.node)) && item.jobId && h("a", { href: `#/jobs/${path(item.jobId)}` }, "Its job"),
+    item.schedule && h("a", { href: schedulePage(item.schedule.name) }, "Its schedule"),
     item.node && exportDownload(item.node)),
   item.reason && h("p", { class: "clamped" }, item.reason),
-  h("p", {}, h("b", {}, "What to do: "), item.remedy), affects(item.affected)));
+  h("p", {}, h("b", {}, maySubmit(me) ? "What to do: " : "What a submitter can do: "), item.remedy), affects(item.affected)));
 
 const runningJob = job => h("li", { key: job.id }, pill(job.status), h("div", { class: "plan" },
   h("p", {}, jobLink(job)), message(job.progress?.note ?? standing(job)), bar(share(job), tone(job), `Progress of ${titleOf(job)}`)));
@@ -59,7 +60,7 @@ const verdict = items =>
   items.length === 0 ? "Everything is all right" : `${plural(items.length, "thing")} ${items.length === 1 ? "needs" : "need"} attention`;
 
 export default (root, context) => {
-  const known = { me: null, jobs: null, nodes: null, datasets: null }, failures = new Map();
+  const known = { me: null, jobs: null, nodes: null, datasets: null, schedules: [] }, failures = new Map();
   let statesAt = 0, endings = null, steps = null;
 
   const running = () => [
@@ -72,9 +73,11 @@ export default (root, context) => {
   const attentionCard = items => {
     if (!items) return failures.size === 0 && h("p", { class: "card body hint", key: "checking" }, "Checking the tables …");
     return items.length > 0
-        ? h("div", { key: "attention" }, card("Needs attention", null, list("Needs attention", items, problem, "#/lineage")))
+        ? h("div", { key: "attention" },
+            card("Needs attention", null, list("Needs attention", items, item => problem(item, known.me), "#/lineage")))
       : h("p", { class: "card body all-right", key: "all-right", role: "status" },
-          "No table, report, stream or model that you can see has a problem, and no job has failed in the last day.");
+          "No table, report, stream, model or schedule that you can see has a problem, and ",
+          known.jobs.length < MAX_JOBS ? "no job" : `none of the last ${MAX_JOBS} jobs`, " has failed in the last day.");
   };
 
   const draw = () => {
@@ -113,7 +116,7 @@ export default (root, context) => {
 
   // A job that has ended may have changed a state.
   const loadJobs = () => load("jobs", async () => {
-    ({ jobs: known.jobs } = await ask("api/jobs?top=100"));
+    ({ jobs: known.jobs } = await ask(`api/jobs?top=${MAX_JOBS}`));
     const ended = known.jobs.filter(job => hasEnded(job.status)).map(job => job.id).join();
     endings ??= ended;
     if (ended !== endings && Date.now() - statesAt >= STATES_AT_MOST_EVERY) {
@@ -124,9 +127,10 @@ export default (root, context) => {
   context.every(() => known.jobs?.some(job => !hasEnded(job.status)) ? BUSY_JOBS_EVERY : IDLE_JOBS_EVERY, loadJobs);
   const loadStates = context.every(STATES_EVERY, () => load("states", async () => {
     statesAt = Date.now();
-    const [me, { nodes }, datasets] = await Promise.all([known.me ?? ask("api/me"), ask("api/lineage"), allDatasets(context.signal)]);
+    const [me, { nodes, schedules = [] }, datasets] =
+      await Promise.all([known.me ?? ask("api/me"), ask("api/lineage"), allDatasets(context.signal)]);
     if (nodes.length + datasets.length === 0) steps ??= (await import("../parts/first-steps.js")).firstSteps(context, draw);
-    Object.assign(known, { me, nodes, datasets });
+    Object.assign(known, { me, nodes, datasets, schedules });
   }));
   draw();
 };
