@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.DurableTask.Client;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.DataLineage;
@@ -36,8 +37,7 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         foreach (var job in recent.Where(IsRun))
         {
             // A DROP that was refused has left its table as it was.
-            var writes = usesOf[job.Id]
-                .FindAll(use => job.Status != JobStatus.Failed || use.Action?.StartsWith("DROP", StringComparison.Ordinal) != true);
+            var writes = usesOf[job.Id].FindAll(use => job.Status != JobStatus.Failed || !IsDrop(use));
             foreach (var (use, id) in Outputs(writes).Where(output => seen.Add(output.Id))) AddRun(graph, use, id, job);
             AddExports(graph, writes, job);
         }
@@ -61,13 +61,21 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         foreach (var subscription in await new SubscriptionStore(jobs, store).ListUnparsedAsync(ct))
             await recurring.AddAsync(subscription.Json, await _specs.OfRunAsync(subscription.Json, now, ct), ct);
         await AddOlderExportsAsync(graph, recurring, seen, ct);
-        // The file with the current date in its name may never be written.
         foreach (var (schedule, uses) in scheduled)
-            AddSchedule(graph, schedule, Outputs(uses).Where(output => graph[output.Id].File is null || recurring.Contains(output.Id)));
+            AddSchedule(graph, schedule, Outputs(uses).Where(output => IsLasting(graph[output.Id], uses)));
         foreach (var node in graph.Nodes.ToList())
         {
             if (node.File is { } file) graph[node.Id] = node with { File = file with { Kind = recurring.KindOf(node) } };
         }
+
+        // The file with the current date in its name may never be written, and a script's scratch tables do not outlive a run.
+        bool IsLasting(LineageNode output, List<DataUse> uses) => output switch
+        {
+            { File: not null } => recurring.Contains(output.Id),
+            { State: LineageState.Missing } =>
+                !IsTemporary(output.Id) && !uses.Exists(use => IsDrop(use) && use.Outputs.Contains(output.Id)),
+            _ => true,
+        };
     }
 
     // Null if the schedule has been deleted meanwhile, or can no longer be read.
@@ -85,6 +93,10 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
 
     // The steps of a workflow are listed as jobs of their own.
     private static bool IsRun(JobView job) => job.Kind != WorkflowSpec.Kind && job.Status != JobStatus.Canceled;
+
+    private static bool IsDrop(DataUse use) => use.Action?.StartsWith("DROP", StringComparison.Ordinal) == true;
+
+    private static bool IsTemporary(string id) => DataUse.Datasets([id]).Any(SchemaNames.IsTemporary);
 
     // Jobs come newest first.
     private static void AddExports(LineageGraph graph, List<DataUse> uses, JobView job)
@@ -118,8 +130,8 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         uses.SelectMany(use => LineageGraph.OutputsOf(use).Select(id => (use, id)));
 
     // A view names its own inputs.
-    private static void Connect(LineageGraph graph, DataUse use, string id) =>
-        graph.Connect(graph[id].Kind.EndsWith("view", StringComparison.Ordinal) ? [] : use.Inputs, id);
+    private static void Connect(LineageGraph graph, DataUse use, string id) => graph.Connect(
+        graph[id].Kind.EndsWith("view", StringComparison.Ordinal) ? [] : use.Inputs.Where(input => !IsTemporary(input)), id);
 
     // The latest job that writes a node counts, unless the node has changed or was dropped since.
     private static void AddRun(LineageGraph graph, DataUse use, string id, JobView job)

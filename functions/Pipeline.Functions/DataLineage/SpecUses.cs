@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.Caching.Memory;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -32,8 +33,13 @@ internal sealed class SpecUses(JobService jobs)
         ReadAsync(async () => jobs.Read(await jobs.GetSpecAsync(jobId, ct)).Spec);
 
     /// <summary>The uses of a schedule's or a subscription's run at some time.</summary>
-    public Task<List<DataUse>> OfRunAsync(ReadOnlyMemory<byte> json, DateTimeOffset at, CancellationToken ct) =>
-        ReadAsync(async () => (await jobs.ExpandAsync(jobs.Read(json, at), ct, isStep: true)).Spec);
+    public Task<List<DataUse>> OfRunAsync(ReadOnlyMemory<byte> json, DateTimeOffset at, CancellationToken ct) => ReadAsync(async () =>
+    {
+        var sent = jobs.Read(json, at);
+        // A script must become its statements. A refresh stays one step, so that the views below are not shown as its outputs.
+        var isScript = JobNode.AllIn(JsonObject.Create(sent.Spec.Document)!).Any(job => job.Script is not null);
+        return (await jobs.ExpandAsync(sent, ct, isStep: !isScript)).Spec;
+    });
 
     private async Task<List<DataUse>> ReadAsync(Func<Task<JobSpec>> read)
     {

@@ -86,6 +86,25 @@ public sealed class ExportedFileStateTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Scripts_OfSubscriptionsAndSchedules_HaveRecurringFiles()
+    {
+        await _session.RunAsync("create materialized view totals as select sum(amount) as total from sales");
+        await _sales.SubscribeAsync("daily", "refresh materialized view totals; copy totals to 's3:subscribed.csv'");
+        await _session.RunAsync("copy sales to 's3:subscribed.csv'");
+        Assert.Equal(new Reply.Done(), await _session.SendAsync(HttpMethod.Post, "jobs", """
+            { "kind": "batch", "name": "yearly", "schedule": "0 0 1 1 *", "query": [
+              "refresh materialized view totals; create temp table copied as from totals; create table scratch as from copied;",
+              "copy copied to 's3:scheduled.csv'; drop table scratch"] }
+            """));
+
+        var nodes = (await _sales.SendAsync<LineageView>(HttpMethod.Get, "lineage")).Nodes;
+
+        Assert.Equal([ExportKind.Recurring, ExportKind.Recurring], nodes.Select(node => node.File?.Kind).OfType<ExportKind>());
+        Assert.Equal(["the file s3:scheduled.csv", "totals"], nodes.Where(node => node.Schedules is not null).Select(n => n.Name).Order());
+        Assert.DoesNotContain(nodes, node => node.Name.Contains("copied", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Export_ToStorageThatIsUnavailable_NamesItsFile()
     {
         _bucket.BeforeLookup = _ => throw new StorageException("503") { IsUnavailable = true, MayHeal = true };
