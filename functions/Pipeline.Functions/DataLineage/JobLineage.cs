@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.DurableTask.Client;
 using Pipeline.Jobs;
 using Pipeline.Sql;
@@ -49,20 +48,23 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         LineageGraph graph, IReadOnlyList<ScheduleView> visibleSchedules, HashSet<string> seen, CancellationToken ct)
     {
         var now = schedules.Time.GetUtcNow();
-        var (recurring, scheduled) = (new RecurringFiles(_specs, now), new List<(ScheduleView Schedule, List<DataUse> Uses)>());
-        foreach (var schedule in visibleSchedules)
+        var (recurring, scheduled) = (new RecurringFiles(_specs, now), new Dictionary<string, List<DataUse>>());
+        // A user may see the file of one step, but not the whole schedule or subscription.
+        foreach (var (name, json) in await schedules.ListSpecsAsync(ct))
         {
-            if (await FindSpecAsync(schedule, ct) is not { } json) continue;
-            var uses = await _specs.OfRunAsync(json, now, ct);
-            await recurring.AddAsync(json, uses, ct);
-            scheduled.Add((schedule, uses));
+            scheduled[name] = await _specs.OfRunAsync(json, now, ct);
+            await recurring.AddAsync(json, scheduled[name], ct);
         }
 
         foreach (var subscription in await new SubscriptionStore(jobs, store).ListUnparsedAsync(ct))
             await recurring.AddAsync(subscription.Json, await _specs.OfRunAsync(subscription.Json, now, ct), ct);
         await AddOlderExportsAsync(graph, recurring, seen, ct);
-        foreach (var (schedule, uses) in scheduled)
+        foreach (var schedule in visibleSchedules)
+        {
+            var uses = scheduled.GetValueOrDefault(schedule.Name, []);
             AddSchedule(graph, schedule, Outputs(uses).Where(output => IsLasting(graph[output.Id], uses)));
+        }
+
         foreach (var node in graph.Nodes.ToList())
         {
             if (node.File is { } file) graph[node.Id] = node with { File = file with { Kind = recurring.KindOf(node) } };
@@ -76,19 +78,6 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
                 !IsTemporary(output.Id) && !uses.Exists(use => IsDrop(use) && use.Outputs.Contains(output.Id)),
             _ => true,
         };
-    }
-
-    // Null if the schedule has been deleted meanwhile, or can no longer be read.
-    private async Task<byte[]?> FindSpecAsync(ScheduleView schedule, CancellationToken ct)
-    {
-        try
-        {
-            return JsonSerializer.SerializeToUtf8Bytes((await schedules.GetAsync(client, schedule.Name, ct)).Spec);
-        }
-        catch (Exception e) when (e is SpecException or NotFoundException or StorageException { IsUnavailable: false })
-        {
-            return null;
-        }
     }
 
     // The steps of a workflow are listed as jobs of their own.

@@ -92,6 +92,24 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         return new ScheduleList(views, others.Count > 0 ? others : null);
     }
 
+    /// <summary>The specs of all schedules that can be read, by name, whether or not the caller may see the schedules.</summary>
+    internal async Task<Dictionary<string, byte[]>> ListSpecsAsync(CancellationToken ct)
+    {
+        var all = new Dictionary<string, byte[]>();
+        await foreach (var name in store.NamesAsync(ct))
+        {
+            try
+            {
+                if (await store.FindAsync(name, ct) is var (schedule, _)) all[schedule.Name] = Json(schedule);
+            }
+            catch (StorageException e) when (!e.MayHeal)
+            {
+                // The list of schedules has the reason.
+            }
+        }
+        return all;
+    }
+
     /// <summary>One schedule, with its spec.</summary>
     /// <exception cref="NotFoundException">There is none of that name.</exception>
     public async Task<ScheduleView> GetAsync(DurableTaskClient client, string name, CancellationToken cancellationToken)

@@ -105,6 +105,27 @@ public sealed class ExportedFileStateTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task File_OfAScheduleThatAUserMayNotSee_IsStillRecurring()
+    {
+        var (anna, _) = (await _cluster.AddUserAsync("anna", "analyst"), await _cluster.AddUserAsync("ben", "analyst"));
+        await _session.RunAsync("create table wages as select 1 as n", "grant select on wages to ben");
+        Assert.Equal(new Reply.Done(), await _session.SendAsync(HttpMethod.Post, "jobs", """
+            { "kind": "workflow", "name": "yearly", "schedule": "0 0 1 1 *", "steps": {
+              "open": { "kind": "batch", "query": "copy sales to 's3:sales.csv'" },
+              "closed": { "kind": "batch", "query": "copy wages to 's3:wages.csv'" } } }
+            """));
+        Assert.Equal(new Reply.Done(), await _session.SendAsync(HttpMethod.Post, "schedules/yearly/run"));
+        await _cluster.SettleAsync();
+        _cluster.ExpireCaches();
+
+        var lineage = await _sales.SendAsync<LineageView>(HttpMethod.Get, "lineage", key: anna);
+
+        Assert.Empty(lineage.Schedules);
+        var file = Assert.Single(lineage.Nodes, node => node.File is not null);
+        Assert.True(file is { File: { Path: "s3:sales.csv", Kind: ExportKind.Recurring }, Schedules: null }, $"{file}");
+    }
+
+    [Fact]
     public async Task Export_ToStorageThatIsUnavailable_NamesItsFile()
     {
         _bucket.BeforeLookup = _ => throw new StorageException("503") { IsUnavailable = true, MayHeal = true };
