@@ -125,7 +125,7 @@ internal sealed class BatchProgress(Action<JobState> show)
             VersionsRead = final.VersionsRead,
             Summary = final.Effect?.Summary,
             RowsAffected = final.Effect?.Rows,
-            IsExport = final.Effect?.IsExport == true,
+            IsExport = final.Effect?.IsExport,
         };
     }
 

@@ -13,8 +13,8 @@ internal sealed record StatementEffect(string Summary, long? Rows = null)
     private static readonly string[] s_changes = ["inserted", "updated", "deleted"];
 
     /// <inheritdoc cref="JobOutput.IsExport"/>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsExport { get; init; }
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsExport { get; init; }
 
     /// <summary>Describes a statement that has run.</summary>
     /// <param name="plan">Its plan.</param>

@@ -37,9 +37,9 @@ public sealed record JobOutput(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? RowsAffected { get; init; }
 
-    /// <summary>Whether the job has written a file with <c>COPY TO</c>. The job's result only counts the file's rows and bytes.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsExport { get; init; }
+    /// <summary>True for a <c>COPY TO</c>, whose result only counts its file's rows and bytes. Null for other jobs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsExport { get; init; }
 
     /// <summary>For an export, a refresh or a report, the version that it read of each table in its query; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
