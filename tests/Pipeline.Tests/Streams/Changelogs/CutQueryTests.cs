@@ -15,7 +15,7 @@ public sealed class CutQueryTests(ITestOutputHelper history)
 {
     private const string Columns = """ "hub": "trades", "columns": { "id": "BIGINT", "k": "VARCHAR", "v": "BIGINT", "t": "TIMESTAMP" } """;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestTier.Seed(0), TestTier.Count(2, 24))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestTier.Seed(0), TestTier.Count(6, 24))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
