@@ -12,6 +12,7 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
     private const int ParallelReads = 8;
 
     private readonly SpecUses _specs = new(jobs);
+    private readonly SubscriptionStore _subscriptions = new(jobs, store);
 
     public async Task AddToAsync(LineageGraph graph, IReadOnlyList<ScheduleView> visibleSchedules, CancellationToken ct)
     {
@@ -41,11 +42,12 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
             AddExports(graph, writes, job);
         }
 
-        await AddStandingSpecsAsync(graph, visibleSchedules, seen, ct);
+        await AddStandingSpecsAsync(graph, visibleSchedules, listed, seen, ct);
     }
 
     private async Task AddStandingSpecsAsync(
-        LineageGraph graph, IReadOnlyList<ScheduleView> visibleSchedules, HashSet<string> seen, CancellationToken ct)
+        LineageGraph graph, IReadOnlyList<ScheduleView> visibleSchedules, Dictionary<string, JobView> recent, HashSet<string> seen,
+        CancellationToken ct)
     {
         var now = schedules.Time.GetUtcNow();
         var (recurring, scheduled) = (new RecurringFiles(_specs, now), new Dictionary<string, List<DataUse>>());
@@ -56,9 +58,17 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
             await recurring.AddAsync(json, scheduled[name], ct);
         }
 
-        foreach (var subscription in await new SubscriptionStore(jobs, store).ListUnparsedAsync(ct))
-            await recurring.AddAsync(subscription.Json, await _specs.OfRunAsync(subscription.Json, now, ct), ct);
+        var subscribed = new List<(Subscription Subscription, List<DataUse> Uses)>();
+        foreach (var subscription in await _subscriptions.ListUnparsedAsync(ct))
+        {
+            var uses = await _specs.OfRunAsync(subscription.Json, now, ct);
+            await recurring.AddAsync(subscription.Json, uses, ct);
+            subscribed.Add((subscription, uses));
+        }
+
         await AddOlderExportsAsync(graph, recurring, seen, ct);
+        foreach (var (subscription, uses) in subscribed)
+            await AddOlderFailureAsync(graph, subscription, [.. Outputs(uses).Where(output => recurring.Contains(output.Id))], recent, ct);
         foreach (var schedule in visibleSchedules)
         {
             var uses = scheduled.GetValueOrDefault(schedule.Name, []);
@@ -106,12 +116,27 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         }
     }
 
+    // A run that fails leaves no record of an export. The run counts for the files that no job has written since, or is writing.
+    private async Task AddOlderFailureAsync(
+        LineageGraph graph, Subscription subscription, List<(DataUse Use, string Id)> files, Dictionary<string, JobView> recent,
+        CancellationToken ct)
+    {
+        if (files.Count == 0 || (await _subscriptions.FindLastReceiptAsync(subscription, ct))?.JobId is not { } last) return;
+        if (recent.ContainsKey(last) || await FindVisibleJobAsync(last, ct) is not { Status: JobStatus.Failed } job) return;
+        foreach (var (use, id) in files)
+        {
+            if (graph[id].State == LineageState.Unknown && !(graph[id].UpdatedAt > job.CreatedAt)) AddRun(graph, use, id, job);
+        }
+    }
+
+    private async Task<JobView?> FindVisibleJobAsync(string id, CancellationToken ct) =>
+        await jobs.Access.AllowsAsync(DataUse.Result(id), ct) ? await jobs.FindAsync(client, id, ct) : null;
+
     // None if the job has expired, or the user may not see the job. Another job may have taken the id of a deleted one.
     private async Task<IEnumerable<(JobView Job, DataUse Use)>> FindLastExportAsync(string file, CancellationToken ct)
     {
         if (await LastExport.FindAsync(store, file, ct) is not { JobId: var id } || JobId.Fault(id) is not null) return [];
-        var job = await jobs.Access.AllowsAsync(DataUse.Result(id), ct) ? await jobs.FindAsync(client, id, ct) : null;
-        if (job is null || !IsRun(job)) return [];
+        if (await FindVisibleJobAsync(id, ct) is not { } job || !IsRun(job)) return [];
         return (await _specs.OfJobAsync(id, ct)).Where(use => use.LeavesBy.Contains(file)).Select(use => (job, use));
     }
 

@@ -110,8 +110,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
     /// <summary>A subscription with its last receipt.</summary>
     public async Task<SubscriptionView> ViewAsync(Subscription one, IReadOnlyList<Subscription> all, CancellationToken cancellationToken)
     {
-        var newest = await ReceiptsOf(one, cancellationToken).MaxByAsync(blob => blob.LastModified, cancellationToken: cancellationToken);
-        var last = newest is null ? null : await WorkflowFiles.FindAsync<JobReceipt>(store, newest.Path, cancellationToken);
+        var last = await FindLastReceiptAsync(one, cancellationToken);
         var errors = one.Faults.Count > 0 ? one.Faults : one.FaultAmong(all) is { } loop ? [loop] : last?.Errors ?? [];
         var owner = await _owners.FindAsync(one, cancellationToken);
         if (owner?.PauseReason is { } reason)
@@ -122,6 +121,13 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
             Owner = owner?.Owner.Name,
             PauseReason = owner?.PauseReason,
         };
+    }
+
+    /// <summary>The receipt of a subscription's last run; null before the first.</summary>
+    public async Task<JobReceipt?> FindLastReceiptAsync(Subscription one, CancellationToken ct)
+    {
+        var newest = await ReceiptsOf(one, ct).MaxByAsync(blob => blob.LastModified, cancellationToken: ct);
+        return newest is null ? null : await WorkflowFiles.FindAsync<JobReceipt>(store, newest.Path, ct);
     }
 
     /// <summary>Whether the caller may see a subscription.</summary>

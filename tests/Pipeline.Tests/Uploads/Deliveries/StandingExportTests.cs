@@ -82,6 +82,23 @@ public sealed class StandingExportTests(SharedCluster shared) : IClassFixture<Sh
             .Where(node => node.Kind == "external").OrderBy(node => node.Name, StringComparer.Ordinal)];
     }
 
+    [Fact]
+    public async Task SubscribedExport_ThatHasNeverSucceeded_StaysFailed_UntilItsFileIsWritten()
+    {
+        await using var cluster = await TestCluster.StartAsync(seed: 1, hosts: 1);
+        var (session, folder) = (new ClusterSession(cluster), new DeliveryFolder(cluster, "words"));
+        await session.RunAsync("create table words as select 'x' as word");
+        await folder.SubscribeAsync("numbers", "copy (select word::int from words) to 'lake:numbers.csv'");
+        await ActivatorUtilities.CreateInstance<UploadManifests>(cluster.Hosts[0].Services).WriteAsync("words", default);
+        await folder.RunSubscriptionsAsync();
+
+        for (var i = 0; i < 200; i++) await session.RunJobAsync("select 1");
+
+        Assert.Equal("Failed", await folder.LineageStateAsync("the file lake:numbers.csv"));
+        await session.RunAsync("copy words to 'lake:numbers.csv'");
+        Assert.Equal("Fresh", await folder.LineageStateAsync("the file lake:numbers.csv"));
+    }
+
     private async Task SendAsync(HttpMethod method, string route, string? body)
     {
         Assert.Equal(new Reply.Done(), await _session.SendAsync(method, route, body));
