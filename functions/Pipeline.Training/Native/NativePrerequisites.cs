@@ -29,6 +29,6 @@ internal static class NativePrerequisites
     public static void LoadOpenMPOnMac(string torchFolder)
     {
         // Homebrew's LightGBM uses Homebrew's copy, and a second runtime in one process would abort it.
-        if (!NativeLibrary.TryLoad(HomebrewOpenMP, out _)) NativeLibrary.Load(Path.Combine(torchFolder, "libomp.dylib"));
+        if (!NativeLibrary.TryLoad(HomebrewOpenMP, out _)) NativeLoader.Load(Path.Combine(torchFolder, "libomp.dylib"));
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Runtime.Loader;
 using Microsoft.ML.OnnxRuntime;
 
@@ -34,7 +33,7 @@ internal static class OnnxRuntimeLibrary
             NativeEnvironment.SetDefault("ORT_DISABLE_TELEMETRY", "1");
             try
             {
-                var library = NativeLibrary.Load(Path.Combine(folder, FileName));
+                var library = NativeLoader.Load(Path.Combine(folder, FileName));
                 var binding = typeof(OrtEnv).Assembly;
                 AssemblyLoadContext.GetLoadContext(binding)!.ResolvingUnmanagedDll += (assembly, _) => assembly == binding ? library : 0;
                 OrtEnv.Instance().DisableTelemetryEvents();

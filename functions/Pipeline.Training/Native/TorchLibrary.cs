@@ -7,7 +7,7 @@ namespace Pipeline.Training;
 
 /// <summary>Loads PyTorch's native libraries, once in a process, before anything else touches TorchSharp.</summary>
 /// <remarks>TorchSharp's library names one symbol version of a newer C++ runtime than Debian 12 has, for a mark that it never calls.
-/// Where the loader refuses it for that, a copy in which that one entry is weak is made in the user's cache, and loaded instead.</remarks>
+/// Where the loader refuses the library, a copy in which that one entry is weak is made in the user's cache, and loaded instead.</remarks>
 internal static class TorchLibrary
 {
     // What a compiler puts in to have streams made before they are used. Nothing calls it: older runtimes make them by themselves.
@@ -91,33 +91,21 @@ internal static class TorchLibrary
 
     private static string Binding(string name) => Folders().Select(f => Path.Combine(f, name)).First(File.Exists);
 
-    // The binding finds these by their names once they are loaded, wherever the binding itself lies.
-    private static void LoadTorch(string folder, string torch)
-    {
-        NativeLibrary.Load(Path.Combine(folder, torch));
-        NativeLibrary.Load(Path.Combine(folder, "libtorch.so"));
-    }
-
     private static void LoadOnLinux(string folder, string torch, string binding)
     {
-        LoadTorch(folder, torch);
-        try
-        {
-            NativeLibrary.Load(binding);
-        }
-        catch (DllNotFoundException refused) when (refused.Message.Contains("version `", StringComparison.Ordinal))
-        {
-            NativeLibrary.Load(Patched(binding, refused, Cache()));
-        }
+        // The binding finds these by their names once they are loaded, wherever the binding itself lies.
+        NativeLoader.Load(Path.Combine(folder, torch));
+        NativeLoader.Load(Path.Combine(folder, "libtorch.so"));
+        if (!NativeLibrary.TryLoad(binding, out _))
+            NativeLoader.Load(Patched(binding, Cache()));
     }
 
-    /// <summary>The path of a copy of a library in which the versions that the loader misses are weak.</summary>
+    /// <summary>The path of a copy of a library in which the versions that only unused symbols need are weak.</summary>
     /// <param name="library">The library.</param>
-    /// <param name="refused">What the loader said.</param>
     /// <param name="cache">A folder of the user's own.</param>
-    internal static string Patched(string library, DllNotFoundException refused, string cache)
+    internal static string Patched(string library, string cache)
     {
-        var (name, patched) = Weakened(library, refused);
+        var (name, patched) = Weakened(library);
         var copy = Path.Combine(cache, name);
         if (File.Exists(copy) && PortableFile.ReadAllBytes(copy).AsSpan().SequenceEqual(patched))
             return copy;
@@ -130,20 +118,19 @@ internal static class TorchLibrary
     }
 
     /// <summary>The copy's path within a cache, and its bytes.</summary>
-    private static (string Name, byte[] Image) Weakened(string library, DllNotFoundException refused)
+    private static (string Name, byte[] Image) Weakened(string library)
     {
         var image = PortableFile.ReadAllBytes(library);
         var elf = new ElfVersions(image);
-        var missing = elf.Needs().Where(n => !n.IsWeak && refused.Message.Contains($"`{n.Version}' not found", StringComparison.Ordinal)).ToList();
-        // Without its version, a symbol that is called would end the process at that moment. Better not to start.
-        if (missing.Count == 0 || missing.SelectMany(elf.SymbolsOf).Except(Unused, StringComparer.Ordinal).Any())
-            throw refused;
-        return (Path.Combine(Convert.ToHexStringLower(SHA256.HashData(image).AsSpan(0, 12)), Path.GetFileName(library)), elf.Weaken(missing));
+        // Other versions stay required. Without its version, a symbol that is called would end the process at that moment.
+        var unused = elf.Needs().Where(need => elf.SymbolsOf(need) is { Count: > 0 } symbols && symbols.All(Unused.Contains));
+        return (Path.Combine(Convert.ToHexStringLower(SHA256.HashData(image).AsSpan(0, 12)), Path.GetFileName(library)), elf.Weaken(unused));
     }
 
     // TorchSharp asks for them by their bare names.
     private static nint Resolve(string folder, string name) =>
-        new[] { name, $"{name}.dll", $"lib{name}.dylib", $"lib{name}.so" }.Select(file => Path.Combine(folder, file)).FirstOrDefault(File.Exists) is { } path ? NativeLibrary.Load(path) : 0;
+        new[] { name, $"{name}.dll", $"lib{name}.dylib", $"lib{name}.so" }.Select(file => Path.Combine(folder, file))
+            .FirstOrDefault(File.Exists) is { } path && NativeLibrary.TryLoad(path, out var library) ? library : 0;
 
     /// <summary>The folders in which PyTorch may be.</summary>
     public static IEnumerable<string> Folders() => AppFolders().Concat(Source?.Find() is { } fetched ? [fetched] : []);

@@ -1,3 +1,4 @@
+using Pipeline.Tests.Storage;
 using Pipeline.Training;
 
 namespace Pipeline.Tests.Training;
@@ -11,12 +12,12 @@ public class ElfVersionsTests
     {
         get
         {
-            Skip.IfNot(OperatingSystem.IsLinux(), "ELF libraries are Linux's.");
+            Assert.SkipUnless(OperatingSystem.IsLinux(), "ELF libraries are Linux's.");
             return Directory.EnumerateFiles(AppContext.BaseDirectory, "libLibTorchSharp.so", SearchOption.AllDirectories).First();
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public void Needs_OfTorchSharp_NameTheVersionAndTheOneSymbolBoundToIt()
     {
         var elf = new ElfVersions(File.ReadAllBytes(Library));
@@ -27,7 +28,7 @@ public class ElfVersionsTests
         Assert.Equal(["_ZSt21ios_base_library_initv"], elf.SymbolsOf(need));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Weaken_OneEntry_ChangesItsFlagAndNothingElse()
     {
         var image = File.ReadAllBytes(Library);
@@ -42,19 +43,20 @@ public class ElfVersionsTests
         Assert.Equal(elf.Needs().Count, new ElfVersions(patched).Needs().Count);
     }
 
-    [SkippableFact]
-    public void Patched_TheLoaderMissesOnlyAnUnusedVersion_MakesOneCopyForAll()
+    [Fact]
+    public void Patched_Twice_MakesOneCopyInWhichOnlyTheUnusedVersionIsWeak()
     {
         var cache = Directory.CreateTempSubdirectory("pipeline-test-").FullName;
         try
         {
-            var first = TorchLibrary.Patched(Library, Refused(Missing), cache);
+            var first = TorchLibrary.Patched(Library, cache);
             var written = File.GetLastWriteTimeUtc(first);
-            var second = TorchLibrary.Patched(Library, Refused(Missing), cache);
+            var second = TorchLibrary.Patched(Library, cache);
 
             Assert.Equal(first, second);
             Assert.Equal(written, File.GetLastWriteTimeUtc(second));
             Assert.StartsWith(cache, first, StringComparison.Ordinal);
+            Assert.Equal([Missing], new ElfVersions(File.ReadAllBytes(first)).Needs().Where(n => n.IsWeak).Select(n => n.Version));
         }
         finally
         {
@@ -62,14 +64,19 @@ public class ElfVersionsTests
         }
     }
 
-    [SkippableFact]
-    public void Patched_TheLoaderMissesAVersionThatIsUsed_LeavesTheRefusal()
+    [Fact]
+    public void Load_ACopyThatNeedsAMissingVersionForUsedSymbols_NamesThatVersion()
     {
-        var refused = Refused("GLIBCXX_3.4.21");
+        using var folder = new TemporaryFolder();
+        var image = File.ReadAllBytes(Library);
+        "GLIBCXX_9.9.99"u8.CopyTo(image.AsSpan(image.AsSpan().IndexOf("GLIBCXX_3.4.21"u8)));
+        File.WriteAllBytes(folder["libNewer.so"], image);
+        TorchLibrary.EnsureLoaded();
 
-        var thrown = Assert.Throws<DllNotFoundException>(() => TorchLibrary.Patched(Library, refused, Path.GetTempPath()));
+        var refused = Assert.Throws<DllNotFoundException>(() => NativeLoader.Load(TorchLibrary.Patched(folder["libNewer.so"], folder["cache"])));
 
-        Assert.Same(refused, thrown);
+        Assert.Contains("GLIBCXX_9.9.99", refused.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(Missing, refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -79,7 +86,4 @@ public class ElfVersionsTests
     [InlineData(500)]
     public void Read_NoLibrary_IsRefused(int length) =>
         Assert.Throws<InvalidDataException>(() => new ElfVersions(new byte[length]));
-
-    private static DllNotFoundException Refused(string version) =>
-        new($"Unable to load shared library: /lib/libstdc++.so.6: version `{version}' not found (required by libLibTorchSharp.so)");
 }
