@@ -51,7 +51,12 @@ internal sealed record CommandPlan(
         field ??= Shared.Where(file => file is { IsImplicit: true, IsFolder: false }).ToDictionary(file => file.Path);
 
     /// <summary>How many tasks may fail.</summary>
-    public int MaxFailures() => (int)Math.Floor(((decimal)Spec.ToleratedFailures * Tasks.Count));
+    public int MaxFailures()
+    {
+        // The fraction counts as it was written: the double nearest to 0.3 is less than 0.3, and so is its cast to decimal.
+        var written = Spec.ToleratedFailures.ToString(CultureInfo.InvariantCulture);
+        return (int)Math.Floor(decimal.Parse(written, NumberStyles.Float, CultureInfo.InvariantCulture) * Tasks.Count);
+    }
 
     /// <summary>A hash of all that a task's outcome depends on.</summary>
     public string KeyOf(int task) => Hash(new

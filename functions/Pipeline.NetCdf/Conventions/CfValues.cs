@@ -78,9 +78,7 @@ internal sealed class CfValues
     public decimal?[] ReadTimes(Slab slab) =>
         IsInteger ? ReadIntegers<decimal>(slab, value => value == long.MinValue ? null : (decimal)value) : ReadFloats(slab, ToDecimal);
 
-    // A cast alone keeps 15 digits, which is less than microseconds since 1970 have.
-    private static decimal ToDecimal(double value) =>
-        Math.Abs(value) < long.MaxValue ? (long)value + (decimal)(value - Math.Truncate(value)) : throw CfTime.OutOfRange();
+    private static decimal ToDecimal(double value) => Math.Abs(value) < long.MaxValue ? (decimal)value : throw CfTime.OutOfRange();
 
     private static IEnumerable<Int128> IntegersOf(NumberArray numbers) => numbers.Type.Kind == 'f'
         ? numbers.ToDoubles().Where(double.IsInteger).Select(value => (Int128)value)

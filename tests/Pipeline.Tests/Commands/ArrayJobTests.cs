@@ -14,13 +14,13 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
 
     public ArrayJobTests(CommandApp app)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         _bed = new CommandBed(app.App);
     }
 
     public void Dispose() => _bed.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_FilesOfAnyName_AreArgumentsAndNeverCode()
     {
         string[] names = ["plain", "two words", "$(touch x); 'a\" {task}", "-rf", "größe*", new('n', 200)];
@@ -37,7 +37,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Equal(string.Concat(names.Select(_ => "4\n")), run.Out);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_TasksThatWriteOnePath_GetAFolderEach_AndAnUnchangedCopyOfSharedFiles()
     {
         _bed.Write("shared.txt", "start");
@@ -50,7 +50,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Equal("start", _bed.Read("shared.txt"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Run_TheSample_CommitsItsRows_AndAStepAfterItReadsThem()
     {
@@ -68,7 +68,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Equal(["harbour,3"], await _bed.RowsAsync("query", "select text, occurrences from word_counts where word = 'tide'"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Exec_RowsIntoADataset_FollowItsModeAndTypes()
     {
@@ -87,7 +87,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
             "--", "sh", "-c", "mkdir part={task}; printf 'name,code\\nx,{code}\\n' > part={task}/rows.csv");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Exec_ALocalSweep_NamesTheVariablesThatItLeavesOut()
     {
@@ -99,7 +99,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Contains("--in-place: SEED\n", run.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_ThatCopiesATable_KeepsItsTypes()
     {
         await _bed.RunAsync("query", "create table typed as select timestamp '2020-01-01' a, time '10:00' b, uuid() c, interval 1 month d");
@@ -109,7 +109,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Equal(["TIMESTAMP,TIME,UUID,INTERVAL"], await _bed.RowsAsync("query", "select typeof(columns(*)) from copied"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_OfAScriptWithAModule_ReturnsNoCachesAndNamesTheOptionThatSendsIt()
     {
         _bed.Write("model.py", "");
@@ -121,7 +121,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Contains("--file NAME", named.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_WhoseCommitFails_KeepsTheRowsForDownload()
     {
         await _bed.RunAsync("query", "create table positive (name text, n bigint check (n > 0))");
@@ -134,7 +134,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Equal(["x,0", "x,7"], await _bed.RowsAsync("query", "select name, n from rescued order by n"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Exec_EachPartitionOfAChangedTable_SeesItsCurrentRowsAndColumns()
     {
@@ -153,7 +153,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
             Enumerable.Range(0, 3).Select(t => (string)duck.Value($"select count(*)::varchar from '{_bed[$"task-{t}"]}/seen/*.parquet'")!));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Restart_AfterAFailedTask_RunsOnlyTheRest_AndCommitsEveryRowOnce()
     {
@@ -178,9 +178,10 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.All(Enumerable.Range(0, 6), task => Assert.Equal($"n\n{task}\n", _bed.Read($"saved/{task}.csv")));
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Full")]
     [InlineData("0.2", "test {task} != 4 -a {task} != 9", ExitCode.Ok, "2 of 10 tasks failed")]
+    [InlineData("0.3", "test {task} -gt 3", ExitCode.Ok, "3 of 10 tasks failed")]
     [InlineData("0.19", "test {task} != 4 -a {task} != 9", ExitCode.JobFailed, "2 of 10 tasks failed")]
     [InlineData("1", "false", ExitCode.JobFailed, "10 of 10 tasks failed")]
     [InlineData("0", "ln -s /etc/hostname out.txt", ExitCode.JobFailed, "leads out of the working folder")]
@@ -193,7 +194,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Contains(says, run.Error, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Full")]
     [InlineData("5s", "wait", ExitCode.JobFailed)]
     [InlineData("1h", "true", ExitCode.Ok)]
@@ -208,7 +209,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         await Poll.UntilAsync(() => Task.FromResult(ids.Count(id => Posix.Access($"/proc/{id}/exe", 0) == 0)), alive => alive == 0);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Cancel_ARunningTask_KillsIt_AndItsOutputWasLive()
     {
@@ -222,7 +223,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         await Poll.UntilAsync(() => Task.FromResult(Posix.Access($"/proc/{line}/exe", 0)), found => found != 0);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_TheProgram_GetsNoVariableOfTheApp()
     {
         var run = await _bed.RunAsync("exec", "--env", "OWN=a=b", "--require", "BIG", "--", "env");
@@ -233,7 +234,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Contains("OWN=a=b\n", run.Out, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_MoreLinesThanTheLogBuffers_ShowsAllInOrder()
     {
         var run = await _bed.RunAsync("exec", "--", "seq", "25000");
@@ -241,7 +242,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
         Assert.Equal(string.Concat(Enumerable.Range(1, 25_000).Select(n => n.ToString(CultureInfo.InvariantCulture) + "\n")), run.Out);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("--each nothing/* -- true", "No file matches 'nothing/*'")]
     [InlineData("--each ../* -- true", "without '..'")]
     [InlineData("--each a.txt b.txt -- true", "put globs in quotes")]
