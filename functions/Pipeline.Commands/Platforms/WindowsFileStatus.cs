@@ -11,7 +11,7 @@ internal static class WindowsFileStatus
     public static unsafe FileStatus Read(string path)
     {
         using var file = Kernel32.CreateFile(
-            Extended(path), ReadAttributes, FileShare.ReadWrite | FileShare.Delete, null, FileMode.Open, FoldersToo | NoFollow, 0);
+            Extended(path), ReadAttributes, FileShare.ReadWrite | FileShare.Delete, 0, FileMode.Open, FoldersToo | NoFollow, 0);
         // BY_HANDLE_FILE_INFORMATION, and FILE_BASIC_INFO with the times of creation, access, write and change.
         Span<uint> fields = stackalloc uint[13];
         Span<long> times = stackalloc long[5];

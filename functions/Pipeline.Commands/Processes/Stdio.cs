@@ -1,7 +1,7 @@
 namespace Pipeline.Commands;
 
 /// <summary>What a standard stream of a program is connected to.</summary>
-internal abstract record Stdio
+internal closed record Stdio
 {
     /// <summary>A pipe, whose other end the <see cref="IChildProcess"/> has.</summary>
     public static Stdio Pipe { get; } = new Piped();

@@ -6,11 +6,10 @@ namespace Pipeline.Commands;
 internal static partial class OwnStreams
 {
     private const short PollError = 8;
-    private const int CharacterDevice = 2;
 
     /// <summary>Whether standard input, which is no terminal, is the null device.</summary>
     public static bool IsInputNull() => OperatingSystem.IsWindows()
-        ? Kernel32.GetFileType(Kernel32.GetStdHandle(Kernel32.StandardInputHandle)) == CharacterDevice
+        ? Console.OpenStandardInputHandle() is { IsInvalid: false, Type: FileHandleType.CharacterDevice }
         : OperatingSystem.IsLinux() && new FileInfo("/proc/self/fd/0").LinkTarget == "/dev/null";
 
     /// <summary>Whether standard output is a pipe that nobody reads any more. The console's stream ignores that.</summary>

@@ -12,11 +12,11 @@ public sealed class WindowsCommandLineTests
     [InlineData(@"two words\", @"""two words\\""")]
     [InlineData(@"a\b\""c", @"""a\b\\\""c""")]
     public void Of_AnExecutable_QuotesAsTheCRuntimeSplits(string argument, string quoted) =>
-        Assert.Equal(new(@"C:\a b.exe", $@"""C:\a b.exe"" {quoted}"), WindowsCommandLine.Of(@"C:\a b.exe", [argument], Shell));
+        Assert.Equal(new(@"C:\a b.exe", quoted), WindowsCommandLine.Of(@"C:\a b.exe", [argument], Shell));
 
     [Fact]
     public void Of_ABatchFile_QuotesWhatTheShellWouldInterpret() => Assert.Equal(
-        new(Shell, $@"""{Shell}"" /d /e:on /v:off /s /c """"C:\a b.CMD"" in/a.txt ""a&b"" ""k=v"" """" ""!x!^"""""),
+        new(Shell, @"/d /e:on /v:off /s /c """"C:\a b.CMD"" in/a.txt ""a&b"" ""k=v"" """" ""!x!^"""""),
         WindowsCommandLine.Of(@"C:\a b.CMD", ["in/a.txt", "a&b", "k=v", "", "!x!^"], Shell));
 
     [Theory]
@@ -28,5 +28,5 @@ public sealed class WindowsCommandLineTests
 
     [Fact]
     public void Of_AScriptForTheShell_KeepsItsQuotes() => Assert.Equal(
-        $@"""{Shell}"" /c ""type ""a b"" > c""", WindowsCommandLine.Of(Shell, ["/c", "type \"a b\" > c"], Shell).Text);
+        @"/c ""type ""a b"" > c""", WindowsCommandLine.Of(Shell, ["/c", "type \"a b\" > c"], Shell).Arguments);
 }

@@ -23,6 +23,8 @@ internal sealed unsafe class JobObject : IDisposable
 
     public SafeFileHandle Handle { get; } = Kernel32.Check(Kernel32.CreateJobObject(0, 0));
 
+    public void Add(SafeProcessHandle process) => Kernel32.Check(Kernel32.AssignProcessToJobObject(Handle, process));
+
     /// <summary>The processor time and the peak of committed memory of all its processes so far.</summary>
     public ResourceUsage ReadUsage()
     {

@@ -5,8 +5,8 @@ namespace Pipeline.Commands;
 
 /// <summary>A command as Windows takes it: as one string, which the program splits itself.</summary>
 /// <param name="Program">The executable file.</param>
-/// <param name="Text">The command line.</param>
-internal sealed partial record WindowsCommandLine(string Program, string Text)
+/// <param name="Arguments">The command line after the program's name.</param>
+internal sealed partial record WindowsCommandLine(string Program, string Arguments)
 {
     // cmd.exe interprets these even between quotes, and has no escape for them there.
     private static readonly SearchValues<char> s_unsafeForBatch = SearchValues.Create("\"%\r\n");
@@ -20,9 +20,9 @@ internal sealed partial record WindowsCommandLine(string Program, string Text)
         if (BatchFile().IsMatch(program))
         {
             var batch = string.Join(' ', arguments.Prepend(program).Select(QuoteForBatch));
-            return new WindowsCommandLine(shell, $"\"{shell}\" /d /e:on /v:off /s /c \"{batch}\"");
+            return new WindowsCommandLine(shell, $"/d /e:on /v:off /s /c \"{batch}\"");
         }
-        var words = arguments.Select(Quote).Prepend($"\"{program}\"").ToArray();
+        var words = arguments.Select(Quote).ToArray();
         // As with sh -c, one argument is a script. cmd.exe removes its outer quotes, and knows no escaped ones.
         if (Shell().IsMatch(program) && arguments is [.., "/c" or "/C", var script])
             words[^1] = $"\"{script}\"";

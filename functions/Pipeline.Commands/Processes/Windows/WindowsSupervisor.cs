@@ -1,8 +1,10 @@
 using System.ComponentModel;
+using System.Runtime.Versioning;
 
 namespace Pipeline.Commands;
 
 /// <summary>Supervises programs on Windows, each by a job object.</summary>
+[SupportedOSPlatform("windows")]
 internal sealed class WindowsSupervisor : IProcessSupervisor
 {
     private const int BadFormat = 193;
@@ -58,6 +60,10 @@ internal sealed class WindowsSupervisor : IProcessSupervisor
         {
             throw new CommandException(
                 $"'{start.Command[0]}' is not a Windows program.", "Start a script through its interpreter, as in: python script.py");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"The program cannot be started: {e.Message}");
         }
     }
 }
