@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/Azure/azure-dev/main/schemas/v1.0/azure.yaml.json
 name: pipeline
 metadata:
-  template: pipeline@1.6.0
+  template: pipeline@1.7.0
 # From this version on, azd passes its environment to the build, which needs it for host.json (Publish.props).
 requiredVersions:
   azd: ">= 1.23.7"

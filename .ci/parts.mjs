@@ -3,7 +3,6 @@
 //   node .ci/parts.mjs PART needs|projects|filter|classes
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 // The needs are those that .ci/run installs.
 const parts = {
@@ -49,7 +48,7 @@ function classesOf(source) {
 }
 
 function describe(part) {
-  const tests = fileURLToPath(new URL('../tests', import.meta.url));
+  const tests = join(import.meta.dirname, '../tests');
   const found = readdirSync(tests).filter(project => /\.(Tests|EndToEnd)$/.test(project))
     .map(project => ({ project, names: sources(join(tests, project)).flatMap(classesOf).filter(name => partOf(name) === part) }))
     .filter(({ names }) => names.length > 0);

@@ -64,11 +64,11 @@ internal sealed class VolunteerProgram(IReadOnlyList<IGridApplication> applicati
         using var client = GridClient.Create(settings.Url, settings.Time);
         using var agent = new VolunteerAgent(
             settings, client, folder, accepted, new PauseSwitch(), what => lines.WriteLine(Printable(what.Text)));
-        await lines.WriteLineAsync($"Computing for {settings.Url} in {settings.Folder}. Ctrl-C saves and quits.");
+        lines.WriteLine($"Computing for {settings.Url} in {settings.Folder}. Ctrl-C saves and quits.");
         try
         {
             await agent.RunAsync(interrupted);
-            await lines.WriteLineAsync($"{agent.Status.Reported} reported, {agent.Status.Failed} failed.");
+            lines.WriteLine($"{agent.Status.Reported} reported, {agent.Status.Failed} failed.");
             return 0;
         }
         catch (OperationCanceledException) when (interrupted.IsCancellationRequested)

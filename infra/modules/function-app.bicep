@@ -154,7 +154,7 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
       }
       runtime: {
         name: 'dotnet-isolated'
-        version: '10.0'
+        version: '11.0'
       }
       scaleAndConcurrency: {
         alwaysReady: alwaysReady

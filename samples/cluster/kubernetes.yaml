@@ -30,7 +30,7 @@ spec:
       securityContext: { runAsUser: 1654, fsGroup: 1654 }
       containers:
         - name: pipeline
-          image: pipeline:1.6.0
+          image: pipeline:1.7.0
           args: [serve, --cluster, --listen, 0.0.0.0, --name, $(POD_NAME), --advertise, $(POD_IP), --role, "timers,hubs"]
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
@@ -67,7 +67,7 @@ spec:
       terminationGracePeriodSeconds: 45
       containers:
         - name: pipeline
-          image: pipeline:1.6.0
+          image: pipeline:1.7.0
           args:
             [serve, --cluster, --listen, 0.0.0.0, --name, $(POD_NAME), --advertise, $(POD_IP), --role, "tasks,streams,timers", --slots, "2"]
           env:

@@ -8,9 +8,10 @@ using Pipeline.EndToEnd.Grid;
 using Pipeline.EndToEnd.Install;
 using Pipeline.EndToEnd.Samples;
 using Pipeline.EndToEnd.Streams;
-using Xunit.Abstractions;
+using Xunit.Sdk;
+using Xunit.v3;
 
-[assembly: TestCollectionOrderer("Pipeline.EndToEnd.LongestFirst", "Pipeline.EndToEnd")]
+[assembly: TestCollectionOrderer(typeof(Pipeline.EndToEnd.LongestFirst))]
 
 namespace Pipeline.EndToEnd;
 
@@ -25,6 +26,12 @@ public sealed class LongestFirst : ITestCollectionOrderer
     ];
 
     /// <inheritdoc/>
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderBy(collection => Array.FindIndex(s_long, name => collection.DisplayName.EndsWith(name, StringComparison.Ordinal)) is >= 0 and var place ? place : s_long.Length);
+    public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections) where T : ITestCollection =>
+        [.. testCollections.OrderBy(collection => PlaceOf(collection.TestCollectionDisplayName))];
+
+    // The collection of a single class is named "Test collection for CLASS (id: …)".
+    private static int PlaceOf(string collection) =>
+        Array.FindIndex(s_long, name => collection == name || collection.Contains($"{name} (", StringComparison.Ordinal)) is >= 0 and var place
+            ? place
+            : s_long.Length;
 }

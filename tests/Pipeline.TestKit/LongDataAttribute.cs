@@ -1,5 +1,6 @@
 using System.Reflection;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Pipeline.TestKit;
 
@@ -7,5 +8,8 @@ namespace Pipeline.TestKit;
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class LongDataAttribute(params object?[]? row) : DataAttribute
 {
-    public override IEnumerable<object?[]> GetData(MethodInfo testMethod) => TestTier.IsLong ? [row ?? [null]] : [];
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker) =>
+        new(TestTier.IsLong ? [new TheoryDataRow(row ?? [null])] : []);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }

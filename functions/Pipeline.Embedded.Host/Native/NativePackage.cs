@@ -97,7 +97,7 @@ internal sealed class NativePackage(NativeRelease release, Lazy<ISettings> setti
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var download = feed.CopyNupkgToStreamAsync(release.Id, Identity.Version, file, cache, NullLogger.Instance, stop.Token);
         var (bytes, grewAt) = (0L, Stopwatch.GetTimestamp());
-        while (await Task.WhenAny(download, Task.Delay(Between, CancellationToken.None)) != download)
+        while (!await download.CompletesWithinAsync(Between, TimeProvider.System))
         {
             var now = new FileInfo(path).Length;
             if (now > bytes)

@@ -34,7 +34,7 @@ internal static class TorchDownload
     // If this misses a network, the app downloads PyTorch itself, without showing progress.
     private static async Task<bool> NeedsPyTorchAsync(PipelineClient client, SpecFile spec, CancellationToken ct)
     {
-        if (spec.Kind is "training" || spec.Steps.Any())
+        if (spec.Kind is "training" || spec.Steps.Count > 0)
             return spec.Steps.Prepend(spec).Any(TrainsNetwork);
         if ((await client.ListModelsAsync(ct)).FirstOrDefault(model => model.Name == spec.ScoringModel) is not { } scoring)
             return false;

@@ -37,7 +37,7 @@ internal sealed class QuerySubjects(
                 count++;
                 if (rows is null) continue;
                 var shown = await history.ApplyPoliciesAsync(record, cancellationToken);
-                await rows.WriteLineAsync(JsonSerializer.Serialize(shown, StoredJson.Options));
+                await rows.WriteLineAsync(JsonSerializer.Serialize(shown, StoredJson.Options), cancellationToken);
             }
         }
 

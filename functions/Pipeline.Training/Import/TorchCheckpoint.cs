@@ -103,6 +103,9 @@ internal sealed class TorchCheckpoint : Unpickler
         var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
         var pickle = zip.Entries.FirstOrDefault(entry => entry is { Name: "data.pkl", Length: <= MaxPickleBytes })
             ?? throw new InvalidDataException($"The archive is not from torch.save. {Advice}");
+        // ZipArchive verifies each entry, and after torch.serialization.set_crc32_options(False) PyTorch writes zeros for checksums.
+        if (pickle.Crc32 == 0)
+            throw new InvalidDataException("The file was saved without checksums. Save it with PyTorch's default options, or as safetensors.");
         var folder = pickle.FullName[..^pickle.Name.Length];
         if (zip.GetEntry($"{folder}byteorder") is { } order && !BytesOf(order).AsSpan().SequenceEqual("little"u8))
             throw new InvalidDataException("The file was saved on a big-endian machine. Save it as safetensors.");

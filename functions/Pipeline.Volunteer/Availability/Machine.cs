@@ -79,14 +79,10 @@ internal sealed partial class Machine(TimeProvider time, string root, Func<strin
     {
         try
         {
-            using var process = Process.Start(
-                new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-            if (process.WaitForExit(s_timeout))
-                return process.StandardOutput.ReadToEnd();
-            process.Kill();
-            return "";
+            var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+            return Process.RunAndCaptureText(start, s_timeout).StandardOutput;
         }
-        catch (Win32Exception)
+        catch (Exception e) when (e is Win32Exception or TimeoutException)
         {
             return "";
         }

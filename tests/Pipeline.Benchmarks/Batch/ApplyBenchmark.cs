@@ -40,7 +40,7 @@ internal sealed class ApplyBenchmark : IBenchmark
                     var watch = Stopwatch.StartNew();
                     await (engine == "csharp" ? app.RunAsync(SpecOf(name, by), cancellationToken) : (Task)RequestAsync(engine, name));
                     samples.Add($"{name}_{engine}_s", watch.Elapsed.TotalSeconds);
-                    await run.Output.WriteLineAsync($"{name}, {engine}: {Figures.Number(watch.Elapsed.TotalSeconds)} s");
+                    await run.Output.WriteLineAsync($"{name}, {engine}: {Figures.Number(watch.Elapsed.TotalSeconds)} s", cancellationToken);
                     await JobsApp.RestAsync(cancellationToken);
                 }
             }
@@ -52,7 +52,8 @@ internal sealed class ApplyBenchmark : IBenchmark
         }
 
         table.WriteTo(run.Output);
-        await run.Output.WriteLineAsync(peer is null ? $"For Python and Spark, set {SparkTimes.Variable}." : $"Spark {peer.Version}");
+        await run.Output.WriteLineAsync(
+            peer is null ? $"For Python and Spark, set {SparkTimes.Variable}." : $"Spark {peer.Version}", cancellationToken);
         var figures = new Figures();
         foreach (var (key, value) in samples.Medians) figures.Add(key, value);
         return figures;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Microsoft.Extensions.Logging;
 using Pipeline.Benchmarks.Measuring;
 using Pipeline.Embedded.Hosting;

@@ -51,7 +51,7 @@ internal static class ChildProcess
         }
         catch (BenchmarkException e)
         {
-            await Console.Error.WriteLineAsync(e.Message);
+            await Console.Error.WriteLineAsync(e.Message, cancellationToken);
             return 1;
         }
     }

@@ -51,7 +51,7 @@ internal sealed class PythonPeer(HostProcess process, string version) : IAsyncDi
     public async ValueTask DisposeAsync()
     {
         process.CloseInput();
-        await Task.WhenAny(process.Ended, Task.Delay(TimeSpan.FromSeconds(10)));
+        await process.Ended.CompletesWithinAsync(TimeSpan.FromSeconds(10), TimeProvider.System);
         await process.DisposeAsync();
     }
 }

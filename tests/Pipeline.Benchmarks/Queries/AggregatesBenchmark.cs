@@ -46,7 +46,7 @@ internal sealed partial class AggregatesBenchmark : IBenchmark
             }
 
             results.Add(new Result(name, samples["duckdb"], samples["job"]));
-            await Console.Error.WriteLineAsync(string.Join('\t', results[^1].Cells));
+            await Console.Error.WriteLineAsync(string.Join('\t', results[^1].Cells), cancellationToken);
         }
 
         run.Output.WriteLine($"{Figures.Readable(rows)} rows in tasks of {taskSize}. Each job from submission to its end, "

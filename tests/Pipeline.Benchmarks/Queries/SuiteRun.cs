@@ -24,7 +24,7 @@ internal sealed class SuiteRun(
         foreach (var query in settings.Suite.Queries)
         {
             outcomes.Add(await RunAsync(query, duckDb, cancellationToken));
-            await Console.Error.WriteLineAsync(SuiteReport.Progress(outcomes[^1]));
+            await Console.Error.WriteLineAsync(SuiteReport.Progress(outcomes[^1]), cancellationToken);
         }
 
         return new SuiteReport(settings, outcomes, spark).WriteTo(output);

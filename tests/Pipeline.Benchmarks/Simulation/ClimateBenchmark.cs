@@ -92,7 +92,8 @@ internal sealed class ClimateBenchmark : IBenchmark
                 var (job, seconds) = await LocalCluster.RunAsync(client, spec, cancellationToken);
                 samples.Add($"{name} {kind}", seconds);
                 await Console.Error.WriteLineAsync($"{name}, {kind}: {Figures.Number(seconds)} s. "
-                    + string.Join(' ', [.. job.Output!.Warnings!, .. job.Output.Statistics.Select(one => $"{one.Key}={one.Value}")]));
+                    + string.Join(' ', [.. job.Output!.Warnings!, .. job.Output.Statistics.Select(one => $"{one.Key}={one.Value}")]),
+                    cancellationToken);
                 return seconds;
             }
         }

@@ -60,12 +60,12 @@ internal sealed class PhotosBenchmark : IBenchmark
                 samples.Add(name, seconds);
                 samples.Add($"{name} speed", job.Output!.Statistics["samples"] / epochSeconds);
                 await Console.Error.WriteLineAsync(
-                    $"{name}: {seconds:0.0} s, epoch {epochSeconds} s. {string.Join(' ', job.Output.Statistics)}");
+                    $"{name}: {seconds:0.0} s, epoch {epochSeconds} s. {string.Join(' ', job.Output.Statistics)}", cancellationToken);
             }
 
             var peak = started.Max(member => Process.GetProcessById(member.Process.Id).PeakWorkingSet64) / 1e6;
             var (speedup, speed) = (samples["one"] / samples[name], samples[$"{name} speed"]);
-            await Console.Error.WriteLineAsync($"{name}: at most {peak:0} MB");
+            await Console.Error.WriteLineAsync($"{name}: at most {peak:0} MB", cancellationToken);
             table.Row([name, .. new[] { samples[name], speedup, speed, speed / samples["one speed"], peak }.Select(Figures.Number)]);
             figures.Add($"{name}_speedup", speedup);
             figures.Add($"{name}_peak_mb", peak);

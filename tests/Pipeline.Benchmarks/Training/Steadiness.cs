@@ -31,7 +31,7 @@ internal static class Steadiness
             catch (BenchmarkException e)
             {
                 died++;
-                await Console.Error.WriteLineAsync($"Run {run + 1}: {e.Message.Split('\n')[0]}");
+                await Console.Error.WriteLineAsync($"Run {run + 1}: {e.Message.Split('\n')[0]}", cancellationToken);
             }
         }
         return new Dictionary<string, double> { ["runs"] = runs, ["died"] = died };

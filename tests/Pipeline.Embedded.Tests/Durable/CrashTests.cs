@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.DurableTask.Entities;
 using Pipeline.Embedded.Durable;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Durable;
 

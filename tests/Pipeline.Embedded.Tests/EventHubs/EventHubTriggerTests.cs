@@ -26,7 +26,7 @@ public sealed class EventHubTriggerTests : IDisposable
         var (events, data) = await batches.Reader.ReadAsync();
         Assert.Equal(["a", "b"], events.Select(one => one.EventBody.ToString()));
         Assert.Equal([0L, 1L], events.Select(one => one.SequenceNumber));
-        var partition = JsonDocument.Parse((string)data["PartitionContext"]!).RootElement;
+        var partition = JsonElement.Parse((string)data["PartitionContext"]!);
         Assert.Equal("2", partition.GetProperty("PartitionId").GetString());
         Assert.Equal("events", partition.GetProperty("EventHubName").GetString());
         Assert.Equal("$Default", partition.GetProperty("ConsumerGroup").GetString());

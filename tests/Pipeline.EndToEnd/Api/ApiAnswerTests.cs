@@ -12,7 +12,7 @@ public sealed class ApiAnswerTests(ApiSite site)
     private readonly List<(string Place, string Schema, JsonNode? Document)> _answers = [];
     private JsonNode _document = null!;
 
-    [SkippableFact]
+    [Fact]
     public async Task Answers_OfManyOperations_AreAsTheDocumentSays()
     {
         _document = (await JsonAsync("api/openapi.json"))!;

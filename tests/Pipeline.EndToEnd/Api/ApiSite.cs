@@ -8,7 +8,7 @@ public sealed class ApiSite : IAsyncLifetime
     /// <summary>The app.</summary>
     public RunningApp App { get; private set; } = null!;
 
-    public async Task InitializeAsync() => App = await RunningApp.StartAsync();
+    public async ValueTask InitializeAsync() => App = await RunningApp.StartAsync();
 
-    public async Task DisposeAsync() => await App.DisposeAsync();
+    public async ValueTask DisposeAsync() => await App.DisposeAsync();
 }

@@ -52,7 +52,7 @@ public sealed class GeneratedClientTests(ApiSite site)
         Assert.Equal("Completed 1 [[42]]", await (Task<string>)run.Invoke(null, [site.App.Http])!);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task OpenApiTypeScript_MakesAClient_ThatCompilesAndRunsAJob()
     {

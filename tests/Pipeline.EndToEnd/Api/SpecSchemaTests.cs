@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
 using Pipeline.Streams;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Api;
 
@@ -16,7 +15,7 @@ public sealed class SpecSchemaTests(ApiSite site, ITestOutputHelper output)
 {
     private const int ChangesOfEach = 150;
 
-    [SkippableFact]
+    [Fact]
     public async Task Specs_ChangedAtRandom_AreJudgedAlikeByTheAppAndByItsSchemas()
     {
         var seed = Environment.TickCount;
@@ -45,7 +44,7 @@ public sealed class SpecSchemaTests(ApiSite site, ITestOutputHelper output)
         Assert.True(refused > cases.Count / 5 && taken > cases.Count / 20, $"{refused} refused, {taken} taken: the changes try one side only.");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Samples_All_AreValidByTheirSchema()
     {
         var samples = Directory.EnumerateFiles(Path.Combine(Repository.Root, "samples"), "*.json", SearchOption.AllDirectories)

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.EndToEnd.Fixtures;
@@ -16,11 +15,11 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
 
     private RunningApp App => _app!;
 
-    public async Task InitializeAsync() => _app = await sales.GetAsync();
+    public async ValueTask InitializeAsync() => _app = await sales.GetAsync();
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("select shop, count(*) as n, sum(price) as total, min(day) as first, max(customer) as last from sales group by shop order by shop")]
     [InlineData("select count(*) as n, count(price) as priced, count(distinct customer) as customers from sales")]
     [InlineData("select month, median(price) as middle, quantile_disc(price, 0.9) as high from sales group by all order by month")]
@@ -36,12 +35,12 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         var result = await App.RunAsync(Spec(query, """, "options": { "taskSize": "4KB" } """));
 
         var rows = result.Rows.Select(row => string.Join(", ", row.EnumerateArray().Select(v => v.GetRawText())));
-        var expected = sales.Data.Ask(query).Select(row => string.Join(", ", JsonDocument.Parse(row).RootElement.EnumerateObject().Select(p => p.Value.GetRawText())));
+        var expected = sales.Data.Ask(query).Select(row => string.Join(", ", JsonElement.Parse(row).EnumerateObject().Select(p => p.Value.GetRawText())));
         Assert.Equal(expected, rows);
         Assert.Equal(result.Rows.Count, result.RowCount);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_SplitQuery_ReportsProgressAndFigures()
     {
         var id = await App.SubmitAsync(Spec("select shop, sum(price) as total from sales group by shop", """, "options": { "taskSize": "4KB" } """));
@@ -60,7 +59,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(job.Tasks.Slowest.OrderByDescending(task => task.Milliseconds), job.Tasks.Slowest);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Restart_AJob_IsAnotherWithTheSameSpec()
     {
         var spec = Spec("select count(*) as n from sales");
@@ -80,7 +79,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NotFound, nothing.StatusCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Dataset_LookedInto_GivesItsFilesAndFirstRows()
     {
         var files = (await App.Http.GetFromJsonAsync<List<DatasetFileView>>("api/datasets/sales/files", Responses.Json))!;
@@ -96,7 +95,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NotFound, (await App.Http.GetAsync(new Uri("api/datasets/nothing/files", UriKind.Relative))).StatusCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Plan_FilterOnPartitionAndStatistics_ReadsOnlyWhatCanMatch()
     {
         // As a table, its skipped files are never opened.
@@ -112,7 +111,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.True(table.Bytes < table.BytesTotal / 4, $"{table.Bytes} of {table.BytesTotal} bytes");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_OutputDataset_IsReadByTheNextJob()
     {
         await App.RunAsync(Spec("select shop, month, sum(price) as total from sales group by shop, month", """, "output": { "dataset": "totals", "partitionBy": ["month"] } """));
@@ -122,7 +121,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(["[1,7]", "[2,7]", "[3,7]", "[4,7]", "[5,7]", "[6,7]"], result.Rows.Select(r => r.GetRawText()));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_OutputDatasetWithData_IsRefusedUnlessTheModeSaysOtherwise()
     {
         const string Once = "select 99 as shop from sales limit 1";
@@ -139,7 +138,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal("[1]", Assert.Single((await App.RunAsync(Count)).Rows).GetRawText());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_SeveralFaults_TellsAllWithTheirPlaces()
     {
         var problem = await App.RefusedAsync("""
@@ -150,7 +149,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(["/name", "/id", "/tables/t", "/output/mode", "/option", "/tables/s", "/query"], problem.Errors!.Select(e => e.Pointer));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_FaultyDocumentOverGoodData_TellsTheFaultsOfItsQueryToo()
     {
         var problem = await App.RefusedAsync(Spec("select pirce from sales", """, "output": { "dataset": "x", "mode": "x" }, "option": {} """));
@@ -158,7 +157,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(["/output/mode", "/option", "/query"], problem.Errors!.Select(e => e.Pointer));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("select pirce from sales", "price")]
     [InlineData("select * from sale", "sales")]
     [InlineData("selct 1", "line 1, column 1")]
@@ -179,7 +178,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Contains(expected, error.Detail, StringComparison.OrdinalIgnoreCase);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_UnknownDataset_OffersTheNearest()
     {
         var problem = await App.RefusedAsync("""{ "kind": "batch", "name": "n", "tables": { "s": "slaes" }, "query": "select 1" }""");
@@ -187,7 +186,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("sales", Assert.Single(problem.Errors!).Detail, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_TruncatedFile_IsNamed()
     {
         var whole = sales.Data.Parquet("select * from range(1000) t(i)");
@@ -197,7 +196,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("truncated/b.parquet", await FaultAsync("truncated"), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_FilesThatDisagree_ShowsBoth()
     {
         await PutAsync("mixed/a.parquet", sales.Data.Parquet("select 1 as id, 'x' as name"));
@@ -211,7 +210,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("VARCHAR", fault, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_DatasetWithoutParquetFiles_SaysSo()
     {
         await PutAsync("papers/report.csv", "a,b"u8.ToArray());
@@ -219,7 +218,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("no Parquet files", await FaultAsync("papers"), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_FileThatIsNoParquet_IsRefusedAndNotThere()
     {
         using var response = await App.Http.PutAsync(new Uri("api/datasets/junk/files/a.parquet", UriKind.Relative), new ByteArrayContent(new byte[500]));
@@ -228,7 +227,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Null(await Store.FindAsync("datasets", "junk/a.parquet", default));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_SpecOfTenMegabytes_IsRefused()
     {
         var problem = await App.RefusedAsync(new string(' ', 10 << 20));
@@ -236,7 +235,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal((ProblemTypes.TooLarge, 413), (problem.Type, problem.Status));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_TheSameIdTwice_IsRefusedAndTheFirstIsUnharmed()
     {
         var spec = Spec("select count(*) as n from sales", """, "id": "mine" """);
@@ -248,7 +247,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal("[60000]", Assert.Single((await App.ResultAsync("mine")).Rows).GetRawText());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_TaskOverItsMemory_FailsWithAdvice()
     {
         var error = await FailAsync(Spec("select list(repeat(customer, 5000)) as l from sales", """, "options": { "memoryPerTask": "16MB" } """));
@@ -257,7 +256,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("options.memoryPerTask", error.Advice, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_ConversionThatFails_NamesTheTaskAndIsNotTriedAgain()
     {
         var error = await FailAsync(Spec("select sum(customer::integer) as s from sales group by shop", """, "options": { "taskSize": "4KB" } """));
@@ -266,7 +265,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("customer", error.Message, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Cancel_RunningJob_StopsItsTaskAndRemovesWhatItLeft()
     {
         var id = await App.SubmitAsync(Spec("select count(*) as n from sales a, range(100000000) b where hash(a.id, b.range) = 1"));
@@ -280,7 +279,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Conflict, result.StatusCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Cancel_JobThatHasEnded_IsAConflict()
     {
         var id = await App.SubmitAsync(Spec("select count(*) as n from sales"));
@@ -291,7 +290,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Get_UnknownJob_IsNotFound()
     {
         using var response = await App.Http.GetAsync(new Uri("api/jobs/nobody", UriKind.Relative));
@@ -299,7 +298,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task List_ManyJobs_PagesFromTheNewest()
     {
         var ids = new List<string>();

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Azure.Storage.Blobs;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
@@ -12,7 +11,7 @@ namespace Pipeline.EndToEnd.Batch;
 public sealed class ConnectionsTests(AzuriteFixture azurite, TestDatabase database)
     : IClassFixture<AzuriteFixture>, IClassFixture<TestDatabase>
 {
-    [SkippableFact]
+    [Fact]
     public async Task Tables_InAnotherAccount_AreReadInPlaceUnderTheirPolicies()
     {
         var account = (await azurite.GetAsync()).ConnectionString;
@@ -57,7 +56,7 @@ public sealed class ConnectionsTests(AzuriteFixture azurite, TestDatabase databa
             "westeurope", await app.Http.GetStringAsync(new Uri("api/datasets/here/policy", UriKind.Relative)), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_WithAPostgresSink_WritesUnlessItsInputHasAPolicy()
     {
         const string Spec = """

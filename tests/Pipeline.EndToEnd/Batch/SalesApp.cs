@@ -18,9 +18,9 @@ public class SalesApp : IAsyncLifetime
     /// <summary>The app, started at the first call.</summary>
     public Task<RunningApp> GetAsync() => _app.Value;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         Data.Dispose();
         if (_app.IsValueCreated && _app.Value.IsCompletedSuccessfully)

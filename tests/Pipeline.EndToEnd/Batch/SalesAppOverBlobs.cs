@@ -7,7 +7,7 @@ public sealed class SalesAppOverBlobs : SalesApp
 {
     private Azurite? _azurite;
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
         if (_azurite is not null)

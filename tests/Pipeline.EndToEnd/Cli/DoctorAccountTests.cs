@@ -9,7 +9,7 @@ public sealed class DoctorAccountTests(AzuriteFixture azurite) : IClassFixture<A
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Doctor_AnAccountThatAnswers_IsWellAndStaysAsItIs()
     {
         var connection = (await azurite.GetAsync()).ConnectionString;
@@ -23,7 +23,7 @@ public sealed class DoctorAccountTests(AzuriteFixture azurite) : IClassFixture<A
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Doctor_AWrongAccountKey_IsAFaultWithItsCure()
     {
         var parts = (await azurite.GetAsync()).ConnectionString.Split(';').Select(part => part.StartsWith("AccountKey=", StringComparison.Ordinal) ? $"AccountKey={Convert.ToBase64String(new byte[64])}" : part);

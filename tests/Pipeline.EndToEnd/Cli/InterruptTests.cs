@@ -13,7 +13,7 @@ public sealed class InterruptTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_CtrlC_CancelsTheJobAndExits130()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");
@@ -26,7 +26,7 @@ public sealed class InterruptTests : IDisposable
         Assert.Contains("job j1 was cancelled", outcome.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_CtrlCTwice_QuitsAtOnce()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");
@@ -55,7 +55,7 @@ public sealed class InterruptTests : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task JobWatch_CtrlC_LeavesTheJobAlone()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");

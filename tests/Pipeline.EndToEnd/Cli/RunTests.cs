@@ -115,7 +115,7 @@ public sealed class RunTests : IDisposable
         Assert.Equal("name,files,bytes,partitionColumns\r\n".ReplaceLineEndings("\n"), (await RunAsync("datasets", "-o", "csv")).Expect(0).Out.ReplaceLineEndings("\n"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Run_CtrlCDuringAJobInProcess_CancelsItForGood()
     {

@@ -10,7 +10,7 @@ public sealed class ServeTests(ServedFolder served) : IClassFixture<ServedFolder
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Serve_FirstStartIntoAPipe_PrintsAFewLinesAndSaysWhereTheKeyIs()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");
@@ -24,7 +24,7 @@ public sealed class ServeTests(ServedFolder served) : IClassFixture<ServedFolder
         Assert.Contains("Stopping", outcome.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Serve_CtrlC_EndsInOrderAndFreesTheFolder()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");

@@ -10,10 +10,10 @@ public sealed class ServedFolder : IAsyncLifetime
     internal ServedApp App { get; private set; } = null!;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => App = await ServedApp.StartAsync(Path);
+    public async ValueTask InitializeAsync() => App = await ServedApp.StartAsync(Path);
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await App.DisposeAsync();
         Directory.Delete(Path, recursive: true);

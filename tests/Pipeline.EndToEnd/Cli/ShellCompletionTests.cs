@@ -14,7 +14,7 @@ public sealed class ShellCompletionTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("pipeline jo", "job jobs")]
     [InlineData("  pipeline jobs --status F", "Failed")]
     [InlineData("pipeline stream re", "resume rewind")]
@@ -35,7 +35,7 @@ public sealed class ShellCompletionTests : IDisposable
         Assert.Equal($"{expected}\n", outcome.Expect(0).Out);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Bash_AfterTheScript_KnowsThePipelineCommandAndTheFunctionToCompleteIt()
     {
         var outcome = (await ShellAsync("bash", "-c", """eval "$(cat script)"; complete -p pipeline; pipeline frobnicate""")).Expect(2);
@@ -43,7 +43,7 @@ public sealed class ShellCompletionTests : IDisposable
         Assert.StartsWith("error: There is no command 'frobnicate'.", outcome.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Zsh_AfterTheScript_OffersCandidates()
     {
         Specs();
@@ -65,7 +65,7 @@ public sealed class ShellCompletionTests : IDisposable
         Assert.Equal(["specs/", "files"], lines[3..]);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Fish_AfterTheScript_OffersCandidates()
     {
         Specs();

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Microsoft.DurableTask.Client;
@@ -15,7 +14,6 @@ using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster;
 
@@ -41,7 +39,7 @@ public sealed class AccountBackupTests(ITestOutputHelper output) : IDisposable
         _folder.Dispose();
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task App_MovedUnderLoadToAClusterAndBack_KeepsItsJobsRowsAndCounts()
     {
@@ -81,7 +79,7 @@ public sealed class AccountBackupTests(ITestOutputHelper output) : IDisposable
         Assert.Null(await client.FindAsync("create", Token));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Restore_IntoTwoAccounts_KeepsVersionsAndPausesStreamsWithoutTheirHubs()
     {

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using DurableTask.Core.Exceptions;
 using Microsoft.DurableTask;
@@ -16,7 +15,7 @@ public sealed class ClusterClientTests(HostedMembers members) : IClassFixture<Ho
 {
     private readonly DurableSamples.Switchboard _switchboard = new();
 
-    [SkippableFact]
+    [Fact]
     public async Task Orchestration_Completed_HasOutputAndHistoryAndIsPurged()
     {
         await using var host = await StartAsync("complete");
@@ -40,7 +39,7 @@ public sealed class ClusterClientTests(HostedMembers members) : IClassFixture<Ho
         Assert.Null(await client.GetInstanceAsync("greeting"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Orchestration_Running_IsSteeredUntilItEnds()
     {
         await using var host = await StartAsync("steer");
@@ -67,7 +66,7 @@ public sealed class ClusterClientTests(HostedMembers members) : IClassFixture<Ho
         await UntilAsync(client, again, Terminated);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Orchestration_Failed_SaysWhyAndIsRewound()
     {
         await using var host = await StartAsync("rewind");

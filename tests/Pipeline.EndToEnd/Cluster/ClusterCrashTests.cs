@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Streams;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster;
 
@@ -9,7 +8,7 @@ namespace Pipeline.EndToEnd.Cluster;
 public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOutputHelper output)
     : IClassFixture<ClusterCrashTests.Fixture>
 {
-    [SkippableFact]
+    [Fact]
     public async Task BatchAndStream_WorkerKilledInATaskAndHubsRestarted_LoseAndDoubleNothing()
     {
         var cluster = await fixture.GetAsync();
@@ -31,7 +30,7 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
         Assert.Equal(2004, (await TradeStream.StateAsync(cluster.Front.Http, "totals")).Counters.Events);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Batch_WorkerKilledInTheOrchestratorsFirstTurn_KeepsItsRun()
     {
@@ -61,7 +60,7 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
         Assert.Single(runs);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Training_WorkerKilledInARound_NeedsFewMoreTasksForTheSameWeights()
     {
@@ -85,9 +84,9 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
     {
         private Task<ThreeMembers>? _cluster;
 
-        public Task InitializeAsync() => Task.CompletedTask;
+        public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             if (_cluster?.IsCompletedSuccessfully == true)
                 await (await _cluster).DisposeAsync();

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Pipeline.EndToEnd.Cli;
@@ -11,14 +10,13 @@ using Pipeline.Governance;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Streams.Sinks;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster;
 
 /// <summary>Three undisturbed members give the results of one process, and repeat no work.</summary>
 public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutputHelper output) : IClassFixture<ClusterJobTests.Fixture>
 {
-    [SkippableFact]
+    [Fact]
     public async Task Batch_Shuffled_RunsOnBothWorkersAndSaysWhere()
     {
         var cluster = await fixture.GetAsync();
@@ -35,7 +33,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         Assert.Equal(0, cluster.Front.Started("shuffle"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Cluster_Verb_ShowsRolesSlotsAndLeases()
     {
         var cluster = await fixture.GetAsync();
@@ -49,7 +47,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         Assert.Empty(view.Warnings);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Simulation_OnTwoHosts_ComputesEachSuperstepOnce()
     {
@@ -61,7 +59,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         Assert.InRange(statistics["superstepsComputed"], 60, 1.05 * 60);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task TrainingAndScoring_OnTwoWorkers_GiveTheSameWeightsAndPredictions()
     {
@@ -75,7 +73,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
             "score", """{ "kind": "scoring", "name": "s", "model": "shapes", "dataset": "shapes", "output": "scored" }""");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Grid_WithAVolunteerAtAWorker_GivesTheSameRows()
     {
@@ -103,7 +101,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         await cluster.CompareAsync("reads", Spec);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task ImportAndErasure_OfACsvFile_LeaveTheSameRows()
     {
@@ -132,7 +130,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         Assert.Equal(45, job.Output!.Rows);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Workflow_CompletesOrIsCancelledWithItsSteps()
     {
@@ -149,7 +147,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         Assert.Equal(2, (await cluster.CompletedAsync("chain")).Output!.Rows);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Totals_OfAnotherRegion_AreTheSame()
     {
         var cluster = await fixture.GetAsync();
@@ -158,7 +156,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         await cluster.RunAndCompareAsync("wards", """{ "kind": "totals", "name": "wards", "release": "wards" }""");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Stream_ShuffledInBursts_CallsItsWebhookOncePerWindow()
     {
@@ -187,7 +185,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         Assert.Distinct(receiver.Calls.Select(call => call.Key));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task GrantsAndChanges_AtOneMember_ReachTheCachedResultsOfAnother()
     {
         var cluster = await fixture.GetAsync();
@@ -225,9 +223,9 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
 
         public ThreeRegions Regions { get; } = new();
 
-        public Task InitializeAsync() => Regions.InitializeAsync();
+        public async ValueTask InitializeAsync() => await Regions.InitializeAsync();
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             if (_cluster?.IsCompletedSuccessfully == true)
                 await (await _cluster).DisposeAsync();

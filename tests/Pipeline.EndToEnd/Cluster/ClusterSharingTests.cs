@@ -10,10 +10,10 @@ namespace Pipeline.EndToEnd.Cluster;
 [Trait("Tier", "Long")]
 public sealed class ClusterSharingTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Jobs_BesideProgramsThatHoldAllSlots_RunOrSayWhyNot_AndEveryTaskRunsOnce()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         await NodeTools.InstallAsync();
         using var folder = new TemporaryFolder();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(10));

@@ -3,7 +3,6 @@ using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster;
 
@@ -13,7 +12,7 @@ public sealed class FairShareTests(FairShareTests.Fixture fixture, ITestOutputHe
 {
     private static CancellationToken None => CancellationToken.None;
 
-    [SkippableFact]
+    [Fact]
     public async Task BatchJob_WithAHigherPriority_GetsMoreSlotsThanAnEarlierOne()
     {
         var http = await fixture.GetAsync();
@@ -49,7 +48,7 @@ public sealed class FairShareTests(FairShareTests.Fixture fixture, ITestOutputHe
             """, None);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Simulations_ThatEachNeedAllSlots_TakeTurns_AndAQueryRuns()
     {
         var http = await fixture.GetAsync();
@@ -70,10 +69,10 @@ public sealed class FairShareTests(FairShareTests.Fixture fixture, ITestOutputHe
         await Poll.UntilAsync(fixture.ClaimsAsync, claims => claims.Count == 0);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_InPlace_HasTheUsersFolderEnvironmentAndInput_OnlyInTheSharedFolder()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         var http = await fixture.GetAsync();
         using var elsewhere = new TemporaryFolder();
         var variables = new Dictionary<string, string>
@@ -111,9 +110,9 @@ public sealed class FairShareTests(FairShareTests.Fixture fixture, ITestOutputHe
 
         internal string Shared => _folder.CreateSubdirectory("shared").FullName;
 
-        public Task InitializeAsync() => Task.CompletedTask;
+        public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             foreach (var member in _members)
                 await member.DisposeAsync();

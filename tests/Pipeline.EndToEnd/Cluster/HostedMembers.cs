@@ -14,9 +14,9 @@ public sealed class HostedMembers : IAsyncLifetime
 {
     private Task<AzuriteAccount>? _account;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_account?.IsCompletedSuccessfully == true)
             await (await _account).DisposeAsync();

@@ -13,7 +13,7 @@ namespace Pipeline.EndToEnd.Cluster;
 /// <summary>Members join, share keys, take turns with timers and blob triggers, and leave.</summary>
 public sealed class MembershipTests(HostedMembers members) : IClassFixture<HostedMembers>
 {
-    [SkippableFact]
+    [Fact]
     public async Task Join_TwoAtOnce_ShareKeysAndWarnOfMissingRoles()
     {
         var hosts = await Task.WhenAll(StartAsync("keys", "a", MemberRoles.Api), StartAsync("keys", "b", MemberRoles.Streams));
@@ -30,7 +30,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
             warning => Assert.Contains("event hubs", warning));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Triggers_TwoMembers_FireOnceAndMoveWithTheirState()
     {
         var (first, second) = (new HostedMembers.Calls(), new HostedMembers.Calls());
@@ -56,7 +56,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         Assert.Distinct(first.Ticks.Concat(second.Ticks));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Triggers_HolderCutOffFromStorage_StopBeforeAnotherMemberTakesOver()
     {
@@ -76,7 +76,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         Assert.Contains(a.Logs.All, line => line.Message.Contains("lost the lease"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Stop_WhileATaskRuns_DrainsItAndLeaves()
     {
@@ -101,7 +101,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         Assert.Equal("ended", ended!.ReadOutputAs<string>());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stop_TimeoutWhileATaskRuns_HandsItToAnotherMember()
     {
         var (first, second) = (new DurableSamples.Switchboard(), new DurableSamples.Switchboard());
@@ -121,7 +121,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         Assert.Equal("\"ended\"", ended!.SerializedOutput);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("AzureWebJobsStorage", "", "needs a storage account")]
     [InlineData("AzureWebJobsStorage", "nonsense", "is not a storage connection string")]
     [InlineData(
@@ -139,7 +139,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         Assert.Contains(message, refused.Message);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Join_ServiceUnreachableOrKeyWrong_NamesTheService()
     {
         var account = await members.AccountAsync();
@@ -157,7 +157,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
             () => StartAsync("refused", "a", MemberRoles.Api, ("AzureWebJobsStorage", connection)))).Message;
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Standalone_OnTheAccountOfARunningCluster_IsRefusedUntilItStops()
     {
         var member = await StartAsync("guarded", "a", MemberRoles.Api);
@@ -169,7 +169,8 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
 
         // The guard lets an app start if storage is slow, as it may be here.
         var refused = await Poll.UntilAsync(
-            () => Record.ExceptionAsync(() => ClusterGuard.EnsureNoClusterAsync(standalone, default)), exception => exception is not null);
+            () => Record.ExceptionAsync(() => ClusterGuard.EnsureNoClusterAsync(standalone, default)).AsTask(),
+            exception => exception is not null);
         await member.DisposeAsync();
 
         Assert.Contains($"--url {member.Host.BaseAddress}", refused.Message);

@@ -10,13 +10,13 @@ public sealed class GangNetworkTests
     private static readonly string[] s_isolated =
         ["unshare", "--map-root-user", "--net", "--uts", "--pid", "--mount-proc", "--kill-child", "bash"];
 
-    [SkippableFact]
+    [Fact]
     public async Task Ranks_OfTorchAndMpi_ConnectAtTheAdvertisedAddresses()
     {
         using var programs = await NativePrograms.BuildAsync();
         await NodeTools.InstallAsync();
         await using (var probe = HostProcess.Start([.. s_isolated, "-c", "ip link add type veth"], programs["."]))
-            Skip.If(await probe.Ended != 0, $"This machine does not permit network namespaces with virtual cables: {probe.Said}");
+            Assert.SkipWhen(await probe.Ended != 0, $"This machine does not permit network namespaces with virtual cables: {probe.Said}");
         var expected = await programs.ExpectedRodAsync("12", "50");
         var script = Path.Combine(Repository.Root, "tests/Pipeline.EndToEnd/Commands/two-hosts.sh");
         var azurite = Path.Combine(NodeTools.Folder, "node_modules/azurite/dist/src/azurite.js");

@@ -11,7 +11,7 @@ public sealed class GangTests
 {
     private const string Saved = "Saved the checkpoint.";
 
-    [SkippableFact]
+    [Fact]
     public async Task Mpi_AppKilledOnOneMachine_TakesItsRanksAlong_AndTheJobResumesFromTheCheckpoint()
     {
         using var programs = await NativePrograms.BuildAsync();
@@ -35,7 +35,7 @@ public sealed class GangTests
         Assert.Equal(expected, await File.ReadAllTextAsync(programs["rod.csv"], timeout.Token));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Gangs_OnTwoMembers_SurviveAKilledOne_AndLabelsChooseMembers()
     {
@@ -59,13 +59,13 @@ public sealed class GangTests
         await AssertPlacedAsync(cluster);
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Long")]
     [InlineData("1.6", true)]
     [InlineData("1.5", false)]
     public async Task Labels_OfAMember_PlaceByOffers_UnlessTheOrchestrationIsOlder(string version, bool makesOffers)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The program is a Unix command.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The program is a Unix command.");
         var settings = new Dictionary<string, string>
         {
             ["PipelineCommandPrograms"] = "true",
@@ -85,7 +85,7 @@ public sealed class GangTests
             Assert.DoesNotContain("'RunCommandTasks'", cluster.Workers[0].Output, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Torch_ARankThatRaises_FailsWithItsTraceback()
     {

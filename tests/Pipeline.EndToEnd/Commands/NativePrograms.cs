@@ -24,7 +24,7 @@ internal sealed class NativePrograms : IDisposable
 
     public static async Task<NativePrograms> BuildAsync()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Gangs need Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Gangs need Linux.");
         Requires.That(File.Exists($"{Environment.GetEnvironmentVariable("PIPELINE_TEST_PROGRAMS")}/bin/torchrun"),
             "Set PIPELINE_TEST_PROGRAMS to a conda environment with mpich, pytorch and onnx.");
         var programs = new NativePrograms();

@@ -7,13 +7,13 @@ namespace Pipeline.EndToEnd.Commands;
 [Trait("Tier", "Long")]
 public sealed class RealProgramTests
 {
-    [SkippableTheory]
+    [Theory]
     [InlineData("lmp", "lammps.sh")]
     [InlineData("gmx", "gromacs.sh")]
     [InlineData("samtools", "samtools.sh")]
     public async Task Exec_FromTheFirstNaturalCommand_GivesWhatTheProgramGivesDirectly(string program, string script)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Debian's packages.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The programs are Debian's packages.");
         Requires.That(File.Exists($"/usr/bin/{program}"), "Install Debian's packages lammps, gromacs and samtools.");
         var folder = Directory.CreateTempSubdirectory("pipeline-programs-");
         var path = Path.Combine(Repository.Root, "tests/Pipeline.EndToEnd/Commands", script);

@@ -6,7 +6,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.EndToEnd.Commands;
 
 /// <summary>Real programs on runners in processes of their own. The app allows no program, and has neither MPICH nor PyTorch.</summary>
-public sealed class RunnerProcessTests : IAsyncLifetime, IDisposable
+public sealed class RunnerProcessTests : IAsyncLifetime
 {
     private const string Function = """
         import os, sys, pipeline_client
@@ -27,7 +27,7 @@ public sealed class RunnerProcessTests : IAsyncLifetime, IDisposable
 
     private string[] App => ["--url", _url, "--key", _key];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var ports = new Dictionary<string, string> { ["Pipeline__EventHubs__Port"] = "0", ["Pipeline__EventHubs__KafkaPort"] = "0" };
         _app = HostProcess.Start(HostProcess.Command("Pipeline.Embedded", "serve", "--port", "0"), _folder.Path, ports);
@@ -39,15 +39,14 @@ public sealed class RunnerProcessTests : IAsyncLifetime, IDisposable
         _token = add.Said.Trim();
     }
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _app.DisposeAsync();
         _timeout.Dispose();
         _folder.Dispose();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Mpi_AcrossTwoRunners_ResumesFromItsCheckpoint_WhenOneIsKilled()
     {
         using var programs = await NativePrograms.BuildAsync();
@@ -69,7 +68,7 @@ public sealed class RunnerProcessTests : IAsyncLifetime, IDisposable
         Assert.Equal(0, await one.Ended);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Mpi_AcrossTwoRunners_ReturnsItsCheckpointToTheSamePaths_AfterARetry()
     {
         using var programs = await NativePrograms.BuildAsync();
@@ -93,7 +92,7 @@ public sealed class RunnerProcessTests : IAsyncLifetime, IDisposable
         Assert.Equal("old\nnew\n", await File.ReadAllTextAsync(programs["st/r0"]) + await File.ReadAllTextAsync(programs["st/r1"]));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("1")]
     [LongData("2")]
     public async Task Torch_OnRunners_TrainsAModel(string hosts)
@@ -109,7 +108,7 @@ public sealed class RunnerProcessTests : IAsyncLifetime, IDisposable
         Assert.Contains("line", await programs.PipelineAsync(["models", .. App]), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task PythonFunction_ThatRequiresALabel_RunsOnTheRunner()
     {
         var python = Environment.GetEnvironmentVariable("PIPELINE_TEST_PYTHON");

@@ -21,10 +21,10 @@ public sealed class RunnerScalingTests
 
     private static readonly JsonElement s_job = JsonElement.Parse(File.ReadAllText(Path.Combine(Repository.Root, "infra/runner/job.json")));
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_ScalesFromZero_ReplacesAKilledRunner_AndReturnsToZero()
     {
-        Skip.If(OperatingSystem.IsWindows(), "The program is a shell script.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The program is a shell script.");
         await NodeTools.InstallAsync();
         using var folder = new TemporaryFolder();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(10));

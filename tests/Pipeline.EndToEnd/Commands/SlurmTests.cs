@@ -9,13 +9,13 @@ public sealed class SlurmTests
 {
     private static readonly string[] s_isolated = ["unshare", "--net", "--uts", "--pid", "--mount-proc", "--kill-child", "bash"];
 
-    [SkippableFact]
+    [Fact]
     public async Task BatchScript_OnTwoNodes_StartsRunnersThatShareAGang()
     {
         using var programs = await NativePrograms.BuildAsync();
         Requires.That(File.Exists("/usr/sbin/slurmctld"), "This test needs Debian's slurmctld, slurmd and slurm-client.");
         await using (var probe = HostProcess.Start([.. s_isolated, "-c", "ip link set lo up"], programs["."]))
-            Skip.If(await probe.Ended != 0, $"Slurm needs root, and namespaces of its own: {probe.Said}");
+            Assert.SkipWhen(await probe.Ended != 0, $"Slurm needs root, and namespaces of its own: {probe.Said}");
         var expected = await programs.ExpectedRodAsync("12", "50");
         var script = Path.Combine(Repository.Root, "tests/Pipeline.EndToEnd/Commands/slurm.sh");
         var batch = Path.Combine(Repository.Root, "samples/programs/runners.sbatch");

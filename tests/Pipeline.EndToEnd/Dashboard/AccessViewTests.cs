@@ -6,7 +6,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class AccessViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Grant_ToANewGroup_IsShownAndRevoked()
     {
         await using var tab = await site.OpenAsync("/access/sales");

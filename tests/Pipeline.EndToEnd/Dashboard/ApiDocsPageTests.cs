@@ -6,7 +6,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class ApiDocsPageTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Docs_AnOperation_IsFoundReadAndTried()
     {
         await using var tab = await site.OpenAsync("/jobs");
@@ -27,7 +27,7 @@ public sealed class ApiDocsPageTests(DashboardSite site)
         await tab.LooksRightAsync("api-docs");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Docs_WhatASpecMayHave_OpensToItsDepths()
     {
@@ -43,7 +43,7 @@ public sealed class ApiDocsPageTests(DashboardSite site)
         await tab.LooksRightAsync("api-docs-spec");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Docs_TheAddressOfAProblem_ShowsIt()
     {
         await using var tab = await site.OpenAsync("/jobs");

@@ -16,7 +16,7 @@ public sealed class ChartTests(DashboardSite site)
         }
         """;
 
-    [SkippableFact]
+    [Fact]
     public async Task Chart_IsSplitByDefault_AndReturnsWithItsSavedQuery()
     {
         await using var tab = await ChartAsync("select range // 2 as year, ['S', 'L'][range % 2 + 1] as size, range as n from range(6000)");
@@ -35,7 +35,7 @@ public sealed class ChartTests(DashboardSite site)
         await SeesChartAsync(tab, "Rows by n");
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Long")]
     [InlineData("select range % 10 as x, range as y from range(50)", "scatter", "y by x")]
     [InlineData("select range // 2 as x, range % 2 as k, range as y from range(50)", "line", "y by x. 0: from 0 to 48")]
@@ -51,7 +51,7 @@ public sealed class ChartTests(DashboardSite site)
         Assert.Equal(type, await tab.Page.GetByLabel("Type").InputValueAsync());
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Long")]
     [InlineData("select nullif(range, 3) as x, if(range = 5, 'nan'::double, 1) as y from range(20)", "Not drawn: 2 points")]
     [InlineData("select 'c' || range as x, 1 as y from range(501)", "only the first 500 of 501 rows")]
@@ -62,7 +62,7 @@ public sealed class ChartTests(DashboardSite site)
         await tab.SeesAsync(note);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Chart_OfAJob_LoadsAllPagesOfItsResult()
     {
@@ -75,7 +75,7 @@ public sealed class ChartTests(DashboardSite site)
         await SeesChartAsync(tab, "from 0 to 24999");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Bars_WithLongLabels_HaveThemAll()
     {
@@ -88,7 +88,7 @@ public sealed class ChartTests(DashboardSite site)
         await tab.LooksRightAsync("bars");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Chart_OfMonths_HasALinkAndAnImage()
     {
         await using var tab =

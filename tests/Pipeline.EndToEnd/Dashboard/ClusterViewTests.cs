@@ -10,7 +10,7 @@ public sealed class ClusterViewTests(DashboardSite site)
 {
     private static readonly DateTimeOffset s_now = DateTimeOffset.UtcNow;
 
-    [SkippableFact]
+    [Fact]
     public async Task Cluster_OneProcess_SaysHowToStartOne()
     {
         await using var tab = await site.OpenAsync("/cluster");
@@ -18,7 +18,7 @@ public sealed class ClusterViewTests(DashboardSite site)
         await tab.SeesAsync("pipeline serve --cluster");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Cluster_WithMembers_ShowsThemAndWhereAJobsTasksRan()
     {
         var job = (await site.DataAsync()).Batch;
@@ -41,7 +41,7 @@ public sealed class ClusterViewTests(DashboardSite site)
         await DashboardPage.SeesAsync(Row(tab, "Tasks by member", "PlanBatch #0").GetByText("lost"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Cluster_WithAPool_ShowsItsRunnersAndWhatWaits()
     {
         RunnerView[] runners =

@@ -45,10 +45,10 @@ public sealed class DashboardSite : IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (!_started.IsValueCreated || !_started.Value.IsCompletedSuccessfully)
             return;

@@ -6,7 +6,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class FrameTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Page_WithoutKey_AsksForItOnceAndKeepsIt()
     {
         await using var tab = await site.OpenAsync("/jobs", withKey: false);
@@ -25,7 +25,7 @@ public sealed class FrameTests(DashboardSite site)
         Assert.Equal(0, await tab.Page.Locator("dialog").CountAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Page_WhereThePlatformKnowsAccounts_OffersItsSignIn()
     {
         await using var tab = await site.OpenAsync("/jobs", withKey: false, prepare: page => page.RouteAsync("**/api/jobs*", route => route.FulfillAsync(new RouteFulfillOptions
@@ -44,7 +44,7 @@ public sealed class FrameTests(DashboardSite site)
         Assert.EndsWith("/.auth/login/aad?post_login_redirect_uri=%2F%23%2Fjobs", request.Url);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Page_OpenedByTheAddressOfServe_IsSignedInForLaterTabsAndLeavesNoToken()
     {
         var token = (await site.AppAsync()).SignIn;
@@ -68,7 +68,7 @@ public sealed class FrameTests(DashboardSite site)
         await stranger.SeesAsync("Sign in with a key");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Page_AppGone_SaysSoAndGoesOnByItself()
     {
         await using var tab = await site.OpenAsync("/jobs");
@@ -83,7 +83,7 @@ public sealed class FrameTests(DashboardSite site)
         await tab.SeesAsync("Connected");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Page_ByKeyboardAlone_ReachesAJob()
     {
         // The list has only the rows in sight, and other tests add newer jobs.
@@ -101,7 +101,7 @@ public sealed class FrameTests(DashboardSite site)
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Heading, new PageGetByRoleOptions { Name = "query sales" }));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Theme_Toggled_IsKept()
     {
         await using var tab = await site.OpenAsync("/jobs");
@@ -116,7 +116,7 @@ public sealed class FrameTests(DashboardSite site)
     }
 
     // How long it takes is measured by the benchmark 'dashboard'; this is what it takes long for.
-    [SkippableFact]
+    [Fact]
     public async Task FirstView_AllThatItNeeds_IsNamedByThePageAndAskedForOnce()
     {
         await using var tab = await site.OpenAsync("/jobs");

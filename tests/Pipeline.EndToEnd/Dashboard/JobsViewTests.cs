@@ -6,7 +6,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class JobsViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Jobs_SomeThere_ShowsNamesAndHowTheyStand()
     {
         await using var tab = await site.OpenAsync("/jobs");
@@ -18,7 +18,7 @@ public sealed class JobsViewTests(DashboardSite site)
         await tab.LooksRightAsync("jobs");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Jobs_FilteredByStatus_ShowsThoseAlone()
     {
         await using var tab = await site.OpenAsync("/jobs");
@@ -31,7 +31,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.Contains("status=Failed", tab.Page.Url, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Workflow_WithAFailedCheck_ShowsEachStepAndLinksItsJob()
     {
         var app = await site.AppAsync();
@@ -58,7 +58,7 @@ public sealed class JobsViewTests(DashboardSite site)
         (await app.Http.DeleteAsync(new Uri($"api/jobs/{id}?purge=1", UriKind.Relative))).EnsureSuccessStatusCode();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Schedules_OfTheApp_ArePausedAndDeletedThere()
     {
         var app = await site.AppAsync();
@@ -78,7 +78,7 @@ public sealed class JobsViewTests(DashboardSite site)
         await row.WaitForAsync(new LocatorWaitForOptions { State = WaitForSelectorState.Detached });
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Jobs_TenThousand_ScrollsWithNoMoreRowsThanAreInSight()
     {
         await using var tab = await site.OpenAsync("/jobs", prepare: page => page.RouteAsync("**/api/jobs?*", ManyJobs.AnswerAsync));
@@ -98,7 +98,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.InRange(await tab.Page.Locator(".list-row").CountAsync(), 5, 60);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_Completed_ShowsPlanWithItsTasksAndRows()
     {
         await using var tab = await site.OpenAsync($"/jobs/{(await site.DataAsync()).Batch}");
@@ -111,7 +111,7 @@ public sealed class JobsViewTests(DashboardSite site)
         await tab.LooksRightAsync("job");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_DownloadAsCsv_GivesAllRows()
     {
         await using var tab = await site.OpenAsync($"/jobs/{(await site.DataAsync()).Batch}");
@@ -124,7 +124,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.Equal(1 + DashboardData.Months, lines.Count);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_NumbersOfManyDigits_KeepThemAll()
     {
         var app = await site.AppAsync();
@@ -140,7 +140,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.Contains("\"id\":9007199254740993,", await File.ReadAllTextAsync(await json.PathAsync()), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_ShownAsChart_DrawsTheRows()
     {
         await using var tab = await site.OpenAsync($"/jobs/{(await site.DataAsync()).Batch}");
@@ -151,7 +151,7 @@ public sealed class JobsViewTests(DashboardSite site)
         await tab.AccessibleAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_Failed_SaysWhyAndWhatToDo()
     {
         await using var tab = await site.OpenAsync($"/jobs/{(await site.DataAsync()).Failed}");
@@ -160,7 +160,7 @@ public sealed class JobsViewTests(DashboardSite site)
         await tab.LooksRightAsync("job-failed");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_RunAgain_IsAnotherJobWithTheSameSpec()
     {
         var data = await site.DataAsync();
@@ -173,7 +173,7 @@ public sealed class JobsViewTests(DashboardSite site)
         await tab.SeesAsync("2024-08");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_WhoseSpecHasComments_ShowsThemAndCanBeEditedAsNew()
     {
         var app = await site.AppAsync();
@@ -194,7 +194,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.Contains("// No shop sells", await tab.Page.GetByLabel("Spec (JSON").InputValueAsync(), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task NewJob_TypedKeyByKey_KeepsTheFocusThroughValidation()
     {
         await using var tab = await site.OpenAsync("/jobs/new");
@@ -208,7 +208,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.Equal("""{ "query": "select 1" }""", await editor.InputValueAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task NewJob_TypedWhileAStoredSpecLoads_KeepsWhatWasTyped()
     {
         const string Typed = """{ "kind": "batch", "name": "typed", "query": "select 1" }""";
@@ -225,7 +225,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.Equal(Typed, await editor.InputValueAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task NewJob_StartedTwiceAtOnce_IsOneJob()
     {
         await using var tab = await site.OpenAsync("/jobs/new");
@@ -243,7 +243,7 @@ public sealed class JobsViewTests(DashboardSite site)
         Assert.Equal(1, starts);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("/jobs/%", "Job not found")] // no encoding of anything
     [InlineData("/jobs/constructor", "Job not found")] // a word that every object of JavaScript knows
     public async Task Job_AddressThatNothingHas_SaysSo(string address, string said)
@@ -253,7 +253,7 @@ public sealed class JobsViewTests(DashboardSite site)
         await tab.SeesAsync(said);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task NewJob_TwoFaults_AreShownAtTheirPlacesAndOnceMendedTheJobStarts()
     {
         await using var tab = await site.OpenAsync("/jobs/new");

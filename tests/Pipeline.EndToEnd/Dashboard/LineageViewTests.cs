@@ -10,7 +10,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Trait("Tier", "Long")]
 public sealed class LineageViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Graph_OfSixtyTablesWithACycle_HasNoEdgeBehindANode()
     {
         await using var tab = await OpenAsync(60, i => i == 0 ? [40] : [i / 2, i / 7]);
@@ -29,7 +29,7 @@ public sealed class LineageViewTests(DashboardSite site)
         await tab.LooksRightAsync("lineage-large");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Graph_IsSearchedZoomedAndFocused()
     {
         await using var tab = await OpenAsync(60, i => i == 0 ? [] : [i / 2]);
@@ -48,7 +48,7 @@ public sealed class LineageViewTests(DashboardSite site)
         Assert.Equal(["t0", "t1", "t2", "t5", "t10", "t20", "t40", "t41"], await tab.Page.Locator(".node .title").AllTextContentsAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Graph_TooLargeToDraw_IsDrawnInFocus()
     {
         await using var tab = await OpenAsync(700, i => i == 0 ? [] : [i / 2]);
@@ -59,7 +59,7 @@ public sealed class LineageViewTests(DashboardSite site)
         await DashboardPage.SeesAsync(tab.Link("t200: dataset, Fresh"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Workbook_IsDownloadedWhereverItsNodeIs_UntilSomebodyEditsIt()
     {
         await site.AppAsync();

@@ -8,7 +8,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class MonitoringViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Job_ThatFailed_ShowsItsTasksInATimelineAndALog()
     {
         await using var tab = await site.OpenAsync($"/jobs/{(await site.DataAsync()).Failed}");
@@ -20,7 +20,7 @@ public sealed class MonitoringViewTests(DashboardSite site)
         await tab.LooksRightAsync("job-log");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stream_JustOpened_PlotsWhatCameBefore()
     {
         var now = DateTimeOffset.UtcNow;
@@ -37,7 +37,7 @@ public sealed class MonitoringViewTests(DashboardSite site)
         await tab.LooksRightAsync("stream-history");
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(320)]
     [InlineData(390)]
     [InlineData(600)]

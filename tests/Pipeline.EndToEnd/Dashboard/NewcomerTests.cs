@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Microsoft.Playwright;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
@@ -9,7 +8,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class NewcomerTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Starters_InAnEmptyApp_AreValid()
     {
         await using var app = await RunningApp.StartAsync();
@@ -30,7 +29,7 @@ public sealed class NewcomerTests(DashboardSite site)
         }
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Query_SavedAsAScheduledView_IsInTheLineage()
     {
@@ -60,7 +59,7 @@ public sealed class NewcomerTests(DashboardSite site)
         await tab.LooksRightAsync("lineage");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Models_TrainedAndUsedThroughForms_HaveChartsByLabel()
     {
@@ -106,7 +105,7 @@ public sealed class NewcomerTests(DashboardSite site)
         await tab.LooksRightAsync("model-table");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Chart_SeveralColumnsOrSplitByOne_HasASeriesForEach()
     {
         await using var tab = await site.OpenAsync("/query");

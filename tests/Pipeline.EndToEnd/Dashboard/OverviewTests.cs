@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Microsoft.Playwright;
 using Pipeline.EndToEnd.Fixtures;
@@ -13,7 +12,7 @@ public sealed class OverviewTests(DashboardSite site)
 {
     private const string BadCast = """{ "kind": "batch", "name": "cast", "query": "select shop::int from receipts" }""";
 
-    [SkippableFact]
+    [Fact]
     public async Task EmptyApp_OffersFirstSteps_AndIsAllRightWithTheSample()
     {
         await using var app = await RunningApp.StartAsync();
@@ -29,7 +28,7 @@ public sealed class OverviewTests(DashboardSite site)
         await SeesAsync(tab.Labelled("Latest results").GetByText("create sample_deliveries"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Problems_AreListedOnceByTheirCause_WithARemedy_InFourRequests()
     {
         await using var app = await RunningApp.StartAsync();
@@ -57,7 +56,7 @@ public sealed class OverviewTests(DashboardSite site)
         static bool IsOfApi(string path) => path.StartsWith("/api/", StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Table_ThatAJobFailedToCreate_IsListedAsThatJob_AndCannotBeDeleted()
     {
         await using var app = await RunningApp.StartAsync();
@@ -74,7 +73,7 @@ public sealed class OverviewTests(DashboardSite site)
         await Assertions.Expect(table.Button("Delete")).ToHaveCountAsync(0);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Files_AreListedWhenStale_AndRecurringOnesWhenEditedOrDeleted()
     {
         await site.AppAsync();
@@ -117,7 +116,7 @@ public sealed class OverviewTests(DashboardSite site)
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Schedules_AreListedWithoutTheirJobs_AndAStaleSnapshotIsNot()
     {
         const string Lineage = """
@@ -145,7 +144,7 @@ public sealed class OverviewTests(DashboardSite site)
         Assert.Matches(@"(?s)^Stale\s+v\b.*Resume its schedule resting", items[2]);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Reader_SeesNothingOfClosedTables_NorOfTheirJobs()
     {
         await using var app = await RunningApp.StartAsync();
@@ -171,7 +170,7 @@ public sealed class OverviewTests(DashboardSite site)
         await tab.SeesAsync("Nothing here is visible to you yet");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task StatesThatCannotBeRead_AreNeverAllRight()
     {
         var failure = new RouteFulfillOptions { Status = 503, Json = new { detail = "Storage does not respond." } };

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Microsoft.Playwright;
 using Pipeline.EndToEnd.Cli;
@@ -13,7 +12,7 @@ public sealed class PhotoPageTests(DashboardSite site)
 {
     private static readonly string s_photos = Path.Combine(Repository.Root, "samples", "photos");
 
-    [SkippableFact]
+    [Fact]
     public async Task Photos_AreShownAsPhotos_AndEachMistakeNamesItsOwnFile()
     {
         await site.AppAsync();
@@ -51,7 +50,7 @@ public sealed class PhotoPageTests(DashboardSite site)
         await SeesAsync(tab.Page.Locator("main .fault[role=alert]"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Gallery_OfMorePhotosThanAPage_ShowsTheRestOnRequest()
     {
@@ -68,7 +67,7 @@ public sealed class PhotoPageTests(DashboardSite site)
         Assert.Equal(0, await tab.Button("Show more photos").CountAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Gallery_OfAJobsResult_GoesOnPastTheFirstPageOfRows()
     {

@@ -6,7 +6,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class QueryViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Query_WrittenWithCompletion_GivesRowsAChartAndItsPlan()
     {
         await using var tab = await site.OpenAsync("/query");
@@ -32,7 +32,7 @@ public sealed class QueryViewTests(DashboardSite site)
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Img, new PageGetByRoleOptions { Name = "n by month" }));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task History_OfAQuery_OpensItInTheEditor()
     {
         const string Sql = "select '<b>recorded</b>' as word";
@@ -49,7 +49,7 @@ public sealed class QueryViewTests(DashboardSite site)
         await tab.LooksRightAsync("query-history");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Query_ChartOverDays_NamesThem()
     {
         await using var tab = await site.OpenAsync("/query");
@@ -61,7 +61,7 @@ public sealed class QueryViewTests(DashboardSite site)
         await DashboardPage.SeesAsync(tab.Page.Locator(".chart .axis").GetByText("Feb").First);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("\n\nselect shop,\n  prise from sales", "prise", "line 2, column 3")]
     [InlineData("select * from salse", "salse", "Did you mean 'sales'?")]
     public async Task Query_WrongWord_IsUnderlinedAndExplained(string sql, string word, string said)
@@ -76,7 +76,7 @@ public sealed class QueryViewTests(DashboardSite site)
         Assert.Equal(sql.IndexOf(word, StringComparison.Ordinal), await Editor(tab).EvaluateAsync<int>("editor => editor.selectionStart"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Query_SavedByName_IsOpenedAgainAfterAReload()
     {
         await using var tab = await site.OpenAsync("/query");
@@ -96,7 +96,7 @@ public sealed class QueryViewTests(DashboardSite site)
         await tab.SeesAsync("Saved queries are stored in this browser.");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Query_AHundredThousandRows_ScrollsWithNoMoreRowsThanAreInSight()
     {
         await using var tab = await site.OpenAsync("/query");
@@ -110,7 +110,7 @@ public sealed class QueryViewTests(DashboardSite site)
         Assert.InRange(await tab.Page.Locator(".rows tr").CountAsync(), 5, 60);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Query_Downloaded_IsTheWholeResultInEachFormat()
     {
         await using var tab = await site.OpenAsync("/query");
@@ -127,7 +127,7 @@ public sealed class QueryViewTests(DashboardSite site)
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Query_ThatBecomesAJob_IsFollowedToItsRows()
     {
         var job = (await site.DataAsync()).Batch;

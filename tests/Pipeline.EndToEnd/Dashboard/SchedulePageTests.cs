@@ -9,7 +9,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Trait("Tier", "Long")]
 public sealed class SchedulePageTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Schedule_WithALongError_KeepsItsButtonsInSight()
     {
         var json = $$"""
@@ -27,7 +27,7 @@ public sealed class SchedulePageTests(DashboardSite site)
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Schedule_ThatFails_IsEditedAndListsBothRuns()
     {
         await using var app = await RunningApp.StartAsync();
@@ -54,7 +54,7 @@ public sealed class SchedulePageTests(DashboardSite site)
         await tab.LooksRightAsync("schedule");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task View_ThatIsEdited_KeepsItsScheduleRunsAndFreshnessTarget()
     {
         await using var app = await RunningApp.StartAsync();

@@ -8,7 +8,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Trait("Tier", "Long")]
 public sealed class SchemaViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Datasets_AreGroupedBySchema_AndShowTheirDefinition()
     {
         await using var tab = await site.OpenAsync("/datasets");
@@ -35,7 +35,7 @@ public sealed class SchemaViewTests(DashboardSite site)
         await RunAsync("drop schema hr cascade");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task QueryPage_RunsTheStatementsOfAStream()
     {
         await using var tab = await site.OpenAsync("/query");

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Microsoft.Playwright;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
@@ -25,7 +24,7 @@ public sealed class ScreenshotTests(DashboardSite site)
 
     private readonly List<string> _taken = [];
 
-    [SkippableFact]
+    [Fact]
     public async Task Pages_WithTheSamples_LookRight_AndAreThoseOfTheManual()
     {
         await site.AppAsync();

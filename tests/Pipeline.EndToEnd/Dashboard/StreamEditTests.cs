@@ -7,7 +7,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class StreamEditTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Stream_WrittenInThePage_IsCheckedCreatedChangedAndDeleted()
     {
         await using var tab = await site.OpenAsync("/streams");
@@ -40,7 +40,7 @@ public sealed class StreamEditTests(DashboardSite site)
         Assert.Equal(0, await Link(tab, "totals").CountAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task DeadLetters_SentAgain_GoToTheHub()
     {
         await using var tab = await site.OpenAsync($"/streams/{DashboardData.Stream}");
@@ -51,7 +51,7 @@ public sealed class StreamEditTests(DashboardSite site)
         await tab.SeesAsync("sent to trades.");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Chart_OfALiveView_FollowsItsSubscription_WithALineForEachKey()
     {
@@ -90,7 +90,7 @@ public sealed class StreamEditTests(DashboardSite site)
         }
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Page_OfALiveView_AsksOnlyWhenTheAppSays_AndNotWhileHidden()
     {

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Microsoft.Playwright;
 using Pipeline.EndToEnd.Fixtures;
@@ -13,7 +12,7 @@ public sealed class TablePageTests(DashboardSite site)
     private const string Orders =
         "create table orders as from (values (1, 'a', 10), (2, 'a', 30), (3, 'b', null)) t(id, shop, amount)";
 
-    [SkippableFact]
+    [Fact]
     public async Task DegradedTable_SaysWhy_AndIsFreshAfterAChangeOfItsLoadOptions()
     {
         await using var app = await RunningApp.StartAsync();
@@ -38,7 +37,7 @@ public sealed class TablePageTests(DashboardSite site)
         await SeesAsync(tab.Labelled("Overview").GetByText("Fresh"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Edit_OfAMaterializedView_ChangesOnlyWhatWasEdited()
     {
         await using var app = await RunningApp.StartAsync();
@@ -57,7 +56,7 @@ public sealed class TablePageTests(DashboardSite site)
         Assert.Equal(before.Replace(" 3 and", " 4 and", StringComparison.Ordinal), await app.QueryAsync("show create view clean"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task MaterializedView_ShowsItsDefinitionAndState_AndIsRefreshed()
     {
@@ -95,7 +94,7 @@ public sealed class TablePageTests(DashboardSite site)
         await SeesAsync(tab.Labelled("Overview").GetByText("Fresh", new() { Exact = true }));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task PlainView_WhoseSourceWasRenamed_IsRepairedReadAndDeleted()
     {
@@ -120,7 +119,7 @@ public sealed class TablePageTests(DashboardSite site)
         await tab.SeesAsync("Dataset not found");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task ViewOverAStream_HasNoRefresh_AndKeepsItsOptionsWhenEdited()
     {
@@ -141,7 +140,7 @@ public sealed class TablePageTests(DashboardSite site)
         await SeesAsync(tab.Labelled("Columns").GetByText("BIGINT"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Long")]
     [InlineData("reader", "need the analyst role")]
     [InlineData("analyst", "profile of 3 rows")]
@@ -172,7 +171,7 @@ public sealed class TablePageTests(DashboardSite site)
         Assert.DoesNotContain("secret", await tab.Page.InnerTextAsync("main"), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task CopiesOfFiles_AreInNoPicker_AndInListsOnRequest()
     {

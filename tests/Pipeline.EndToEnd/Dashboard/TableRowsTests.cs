@@ -11,7 +11,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class TableRowsTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Report_BeginsWithReadableRows_AndItsChecksHaveResults()
     {
         await using var app = await RunningApp.StartAsync();
@@ -36,7 +36,7 @@ public sealed class TableRowsTests(DashboardSite site)
         await tab.LooksRightAsync("report");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task History_OfDeliveries_HasNoRemovedFiles()
     {
         await using var app = await RunningApp.StartAsync();
@@ -47,7 +47,7 @@ public sealed class TableRowsTests(DashboardSite site)
         Assert.Equal((7, 0), (versions.Sum(version => version.FilesAdded), versions.Sum(version => version.FilesRemoved)));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Sort_OfMoreRowsThanAreShown_OrdersTheWholeTable()
     {
         await using var app = await RunningApp.StartAsync();
@@ -64,7 +64,7 @@ public sealed class TableRowsTests(DashboardSite site)
         await tab.SeesAsync("the first 1,000 of 5,000 rows");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Numbers_OfRandomColumns_KeepTheirValues_AndNeverBecomeZero()
     {
         await using var tab = await site.OpenAsync("/query");
@@ -89,7 +89,7 @@ public sealed class TableRowsTests(DashboardSite site)
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Deliveries_ShowAGapAndAFlaggedFile_ByShopAndDay()
     {
         await using var app = await RunningApp.StartAsync();

@@ -6,7 +6,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class UploadViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Datasets_ACsvDropped_IsShownThenUploadedThenQueried()
     {
         await using var tab = await site.OpenAsync("/datasets");
@@ -29,7 +29,7 @@ public sealed class UploadViewTests(DashboardSite site)
         await DashboardPage.SeesAsync(Cell(tab, "2.25"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Dataset_AParquetFileDropped_JoinsItsRows()
     {
         using var files = new Fixtures.TestData();
@@ -45,7 +45,7 @@ public sealed class UploadViewTests(DashboardSite site)
         await tab.SeesAsync("9 rows in 2 files");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Dataset_AFileOfTheSameNameAppended_KeepsTheEarlierRowsAndShowsWhatHasChanged()
     {
         await (await site.AppAsync()).UploadAsync("daily", "export.csv", "n,shop\n1,a\n2,b\n"u8.ToArray());
@@ -64,7 +64,7 @@ public sealed class UploadViewTests(DashboardSite site)
         await tab.SeesAsync("3 rows in 2 files");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Datasets_ALargeTextDropped_GoesInPartsAndIsReadByAJob()
     {
         await using var tab = await site.OpenAsync("/datasets");
@@ -84,7 +84,7 @@ public sealed class UploadViewTests(DashboardSite site)
         await tab.SeesAsync("33 rows · 2 columns");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Datasets_WhatIsNoTable_IsRefusedWithAWordOnWhatIsOne()
     {
         await using var tab = await site.OpenAsync("/datasets");

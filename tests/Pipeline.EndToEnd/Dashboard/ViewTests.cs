@@ -11,7 +11,7 @@ namespace Pipeline.EndToEnd.Dashboard;
 [Collection(DashboardTests.Name)]
 public sealed class ViewTests(DashboardSite site)
 {
-    [SkippableFact]
+    [Fact]
     public async Task Datasets_SomeThere_ListsThemWithTheirSizes()
     {
         await using var tab = await site.OpenAsync("/datasets");
@@ -22,7 +22,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.LooksRightAsync("datasets");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Dataset_Partitioned_ShowsColumnsPartitionsAndRows()
     {
         await using var tab = await site.OpenAsync("/datasets/sales");
@@ -37,7 +37,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.SeesAsync("month=2024-01/part-0.parquet");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stream_WithEvents_ShowsWindowsAlertsAndDeadLetters()
     {
         await using var tab = await site.OpenAsync("/streams");
@@ -51,7 +51,7 @@ public sealed class ViewTests(DashboardSite site)
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Columnheader, new PageGetByRoleOptions { Name = "mean_price" }));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Audit_OfThisApp_ShowsWhoDidWhatAndFindsIt()
     {
@@ -66,7 +66,7 @@ public sealed class ViewTests(DashboardSite site)
         Assert.Equal(0, await rows.Filter(new LocatorFilterOptions { HasText = "datasets/sales" }).CountAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Streams_SomeThere_ListsThem()
     {
         await using var tab = await site.OpenAsync("/streams");
@@ -75,7 +75,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.LooksRightAsync("streams");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Training_TwoRuns_DrawsTheirCurvesTogether()
     {
         await using var tab = await site.OpenAsync("/training");
@@ -85,7 +85,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.LooksRightAsync("training");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Training_Job_ShowsLossAndConfusionMatrix()
     {
         await using var tab = await site.OpenAsync($"/jobs/{(await site.DataAsync()).Training}");
@@ -96,7 +96,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.LooksRightAsync("training-job");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Model_DrawnAt_ReadsTheDrawing()
     {
         await using var tab = await site.OpenAsync("/training/shapes");
@@ -111,7 +111,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.LooksRightAsync("model");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Simulation_WithFrames_PlaysThemAndShowsItsFigures()
     {
         await using var tab = await site.OpenAsync("/simulation");
@@ -130,7 +130,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.LooksRightAsync("simulation");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Grid_NoVolunteersYet_SaysHowToBegin()
     {
         await using var tab = await site.OpenAsync("/grid", prepare: async page =>
@@ -148,7 +148,7 @@ public sealed class ViewTests(DashboardSite site)
         await tab.LooksRightAsync("grid-empty");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Grid_WithVolunteers_ShowsUnitsHostsAndLeaderboard()
     {
         await using var tab = await site.OpenAsync("/grid");
@@ -156,13 +156,13 @@ public sealed class ViewTests(DashboardSite site)
         await tab.SeesAsync("Ada");
         await DashboardPage.SeesAsync(Row(tab, "Bob"));
         await DashboardPage.SeesAsync(Row(tab, "linux-x64"));
-        var valid = JsonDocument.Parse(await (await site.AppAsync()).Http.GetStringAsync(new Uri("api/grid/statistics", UriKind.Relative))).RootElement.GetProperty("valid").GetInt64();
+        var valid = JsonElement.Parse(await (await site.AppAsync()).Http.GetStringAsync(new Uri("api/grid/statistics", UriKind.Relative))).GetProperty("valid").GetInt64();
         Assert.Equal(44, valid);
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Img, new PageGetByRoleOptions { Name = $"{valid} valid" }));
         await tab.LooksRightAsync("grid");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Grid_JobsThatHaveEnded_AreShownWithWhatTheyDid()
     {
         var did = GridProgress.Statistics(Tally.None with { Units = 1_200, Done = 1_198, Failed = 2, Valid = 2_396, Errors = 7 });
@@ -177,7 +177,7 @@ public sealed class ViewTests(DashboardSite site)
     private static Task Answer(IPage page, string what, string json) =>
         page.RouteAsync($"**/api/grid/{what}*", route => route.FulfillAsync(new RouteFulfillOptions { ContentType = "application/json", Body = json }));
 
-    [SkippableFact]
+    [Fact]
     public async Task Stream_WatchedForLong_KeepsNothingThatItShowsNoMore()
     {
         await using var tab = await site.OpenAsync($"/streams/{DashboardData.Stream}", prepare: page => page.Clock.InstallAsync());

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Cli;
 using Pipeline.Embedded.Hosting;
 using Pipeline.EndToEnd.Fixtures;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Documentation;
 

@@ -4,7 +4,6 @@ using System.Net.NetworkInformation;
 using System.Text;
 using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Fixtures;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Documentation;
 
@@ -66,19 +65,19 @@ public sealed class CommandsTests(ITestOutputHelper output)
     // Each group is a test, so that it has a timeout of its own.
     private enum PageGroup { SamplesAndSpecs, Guides, Statements, Alone, Other }
 
-    [SkippableFact]
+    [Fact]
     public Task Commands_OfSamplesAndPagesWithSpecs_Work() => CheckAsync(PageGroup.SamplesAndSpecs, ExecuteAndPlanSpecsAsync);
 
-    [SkippableFact]
+    [Fact]
     public Task Commands_OfGuides_Work() => CheckAsync(PageGroup.Guides, ExecuteOnOneServerAsync);
 
-    [SkippableFact]
+    [Fact]
     public Task Commands_OfStatements_Work() => CheckAsync(PageGroup.Statements, ExecuteOnOneServerAsync);
 
-    [SkippableFact]
+    [Fact]
     public Task Commands_OfPagesWithoutAServer_Work() => CheckAsync(PageGroup.Alone, ExecuteEachPageAloneAsync);
 
-    [SkippableFact]
+    [Fact]
     public Task Commands_OfOtherPages_Work() => CheckAsync(PageGroup.Other, ExecuteOnOneServerAsync);
 
     private static PageGroup GroupOf(string page)

@@ -10,7 +10,7 @@ namespace Pipeline.EndToEnd.Documentation;
 [Trait("Tier", "Long")]
 public sealed partial class ServerOpeningsTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Postgres_WithThreeOrders_PrintsWhatThePageShows()
     {
         using var database = new TestDatabase();
@@ -19,7 +19,7 @@ public sealed partial class ServerOpeningsTests
         await FollowAsync("functions/docs/guides/postgres-databases.md", database.ConnectionString);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Kafka_WithThreeRecords_PrintsWhatThePageShows()
     {
         using var mock = new ProducerBuilder<Null, string>([new("test.mock.num.brokers", "1")]).SetLogHandler((_, _) => { }).Build();
@@ -30,7 +30,7 @@ public sealed partial class ServerOpeningsTests
         await FollowAsync("functions/docs/guides/kafka.md", $"{broker.Host}:{broker.Port}");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Cluster_OnAzurite_PrintsWhatThePageShows()
     {
         await NodeTools.InstallAsync();
@@ -38,21 +38,21 @@ public sealed partial class ServerOpeningsTests
         await FollowAsync("functions/docs/operate/cluster.md", azurite.ConnectionString);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Gateway_WithPsql_PrintsWhatThePageShows()
     {
         (await ClientPrograms.RunAsync("psql", "--version")).Expect(0);
         await FollowAsync("functions/docs/guides/sql-clients.md", server: "");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task CreateType_WithPsql_PrintsWhatThePageShows()
     {
         (await ClientPrograms.RunAsync("psql", "--version")).Expect(0);
         await FollowAsync("functions/docs/sql/create-type.md", server: "");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Mpi_WithMpich_PrintsWhatThePageShows()
     {
         const string Page = "functions/docs/guides/mpi.md";

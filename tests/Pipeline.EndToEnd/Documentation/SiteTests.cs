@@ -9,7 +9,7 @@ namespace Pipeline.EndToEnd.Documentation;
 [Trait("Tier", "Long")]
 public sealed class SiteTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Docfx_BuildsTheManualWithoutWarnings_AndIndexesEveryPageForSearch()
     {
         var restore = await RunDotnetAsync("tool", "restore");

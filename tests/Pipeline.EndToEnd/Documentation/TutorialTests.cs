@@ -9,7 +9,7 @@ public sealed class TutorialTests
 
     private const string Port = "5433";
 
-    [SkippableFact]
+    [Fact]
     public async Task Steps_InOrder_PrintWhatThePageShows()
     {
         Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");

@@ -9,7 +9,7 @@ namespace Pipeline.EndToEnd.EventHubs;
 /// <summary>The official .NET client's processors, with their checkpoints in Azurite.</summary>
 public class DotnetProcessorTests(AzuriteFixture fixture) : IClassFixture<AzuriteFixture>
 {
-    [SkippableFact]
+    [Fact]
     public async Task Process_TwoProcessorsOfWhichOneEnds_HandleEveryEventAndARestartGoesOnBehindTheCheckpoints()
     {
         const int Count = 60;

@@ -15,8 +15,7 @@ internal static class NodeScript
         await NodeTools.InstallAsync();
         var start = new ProcessStartInfo("node",
         [
-            // Node 20 has web sockets behind this flag, and newer ones still know it.
-            "--experimental-websocket", "--require", Path.Combine(NodeTools.Folder, "Fixtures", "exit-with-parent.cjs"),
+            "--require", Path.Combine(NodeTools.Folder, "Fixtures", "exit-with-parent.cjs"),
             Path.Combine(NodeTools.Folder, "EventHubs", "scripts", script), .. arguments,
         ])
         {
@@ -39,6 +38,6 @@ internal static class NodeScript
         }
 
         Assert.True(process.ExitCode == 0, $"{script} ended with {process.ExitCode}:\n{await output}\n{await errors}");
-        return [.. (await output).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonDocument.Parse(line).RootElement)];
+        return [.. (await output).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line))];
     }
 }

@@ -7,7 +7,7 @@ public class OfficialClientTests
 {
     private const string FromStart = """{"offset":"-1"}""";
 
-    [SkippableFact]
+    [Fact]
     public async Task Send_KeyedBatches_ArriveInOrderOfTheirKeysWithEverythingTheyCarried()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -39,7 +39,7 @@ public class OfficialClientTests
         });
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Receive_FromAnOffsetSequenceNumberOrTime_HasNoGapAndNoDuplicateAcrossARestart()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -59,7 +59,7 @@ public class OfficialClientTests
         Assert.True(Number((await RunAsync(running, "receive.mjs", $"{partition}", byTime, "1"))[0]) <= 249);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Receive_FromACheckpointOfALogThatIsNoMore_IsAnArgumentError()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -70,7 +70,7 @@ public class OfficialClientTests
         Assert.Contains("delete it, or start from the beginning", answer.GetProperty("message").GetString());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Describe_HubAndPartitions_TellsWhatIsThere()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -89,7 +89,7 @@ public class OfficialClientTests
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Describe_UnknownHub_IsNotFoundWithTheNearestName()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -100,7 +100,7 @@ public class OfficialClientTests
         Assert.Contains("Did you mean 'ticks'?", answer.GetProperty("message").GetString());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Describe_WrongKey_IsUnauthorized()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -110,7 +110,7 @@ public class OfficialClientTests
         Assert.Equal("UnauthorizedError", answer.GetProperty("error").GetString());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Send_UpToAndBeyondOneMegabyte_IsStoredOrRefused()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -124,7 +124,7 @@ public class OfficialClientTests
         Assert.Equal(1, running.Count);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Receive_HigherOwnerLevel_TakesThePartitionAndALowerOneIsRefused()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -138,7 +138,7 @@ public class OfficialClientTests
         Assert.Equal("ReceiverDisconnectedError", answers[3].GetProperty("lowLost").GetString());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Receive_TwoConsumersWithOneCheckpointStore_ShareThePartitionsAndGetEveryEvent()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -151,7 +151,7 @@ public class OfficialClientTests
         Assert.Equal(2000, answers[2].GetProperty("distinct").GetInt32());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task EnqueueEvents_Idempotently_LosesNoneAndAReaderLearnsOfTheLast()
     {
         await using var running = await RunningEndpoint.StartAsync();
@@ -162,7 +162,7 @@ public class OfficialClientTests
         Assert.Equal(running.Hub.Partitions[0].State.NextSequenceNumber - 1, answer.GetProperty("lastSequenceNumber").GetInt64());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Connect_FortyClientsAtOnce_AreAllServed()
     {
         await using var running = await RunningEndpoint.StartAsync();

@@ -23,7 +23,7 @@ public class WebSocketTests
         Assert.Equal(["0", "1", "2", "3"], await producer.GetPartitionIdsAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task SendAndRead_ByTheNpmClient_AsOverTcp()
     {
         await using var running = await RunningEndpoint.StartAsync();

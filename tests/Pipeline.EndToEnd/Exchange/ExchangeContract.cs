@@ -9,7 +9,7 @@ public abstract class ExchangeContract
 
     private protected PeerGroup Group { get; } = new($"job/{Guid.NewGuid():N}/messages/", "first", 0);
 
-    [SkippableFact]
+    [Fact]
     public async Task Messages_OfAnySizeBetweenAllPeers_ArriveWhole_InTheOrderThatIsAskedFor()
     {
         int[] peers = [0, 1, 2];
@@ -35,7 +35,7 @@ public abstract class ExchangeContract
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Message_ForAPeerThatJoinsLater_ArrivesAfterItsSenderHasLeft()
     {
         await using var sender = await OpenAsync(0);
@@ -48,7 +48,7 @@ public abstract class ExchangeContract
         Assert.Equal([7], await receiver.ReceiveAsync(0, "a/", Patient, default));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Wait_ForAMessageOfAnotherGroup_EndsOnlyByItsCheckOrItsToken()
     {
         await using IPeerChannel sender = await OpenAsync(0), receiver = await OpenAsync(1);
@@ -63,7 +63,7 @@ public abstract class ExchangeContract
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Peer_ThatIsStartedAgain_GetsItsMessagesAgainOrIsTold()
     {
         await using IPeerChannel sender = await OpenAsync(0), first = await OpenAsync(1);

@@ -20,7 +20,7 @@ public sealed class RedisChannelTests : IAsyncLifetime
 
     private TlsRedisServer Server { get; } = new();
 
-    [SkippableFact]
+    [Fact]
     public async Task Channel_AfterAConnectionIsClosed_WaitsForNoPush()
     {
         var channel = await OpenAsync();
@@ -35,7 +35,7 @@ public sealed class RedisChannelTests : IAsyncLifetime
         await EndAsync(channel.DisposeAsync().AsTask());
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Push_WithoutAReply_EndsEveryWaitAfterTheTimeout(bool isClosing)
@@ -51,7 +51,7 @@ public sealed class RedisChannelTests : IAsyncLifetime
         Assert.Equal(isClosing ? null : "The connection to Redis was lost.", error?.Message);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Channel_WhoseConnectionsCloseWhileItSends_FailsAndEnds()
     {
         await Server.StartAsync();
@@ -77,7 +77,7 @@ public sealed class RedisChannelTests : IAsyncLifetime
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Token_BeforeItExpires_IsRenewedOnBothConnections_AlsoAfterAnErrorAndACachedToken()
     {
         var first = new AccessToken(TlsRedisServer.Password, _time.GetUtcNow().AddHours(1));
@@ -104,9 +104,9 @@ public sealed class RedisChannelTests : IAsyncLifetime
         Assert.Equal([7], await channel.ReceiveAsync(0, "a/", s_noCheck, default));
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync() => await Server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Server.DisposeAsync();
 
     private static async Task EndAsync(Task task)
     {

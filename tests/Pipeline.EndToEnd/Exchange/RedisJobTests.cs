@@ -13,7 +13,7 @@ public sealed class RedisJobTests(RedisJobTests.Fixture app) : IClassFixture<Red
     // Twice what a job's short first tasks send, so that the closure comes early in longer ones.
     private const int PushesBeforeClosure = 200;
 
-    [SkippableFact]
+    [Fact]
     public async Task Simulation_WhoseConnectionsAreClosed_RollsBack_AndHasTheSameResult()
     {
         const string Spec = """
@@ -33,7 +33,7 @@ public sealed class RedisJobTests(RedisJobTests.Fixture app) : IClassFixture<Red
         Assert.Equal((2, 2 * 32 * 32), (row["copies"], row["cells"]));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Training_WhoseConnectionsAreClosed_RollsBack_AndHasTheSameWeights()
     {
         const string Spec = """
@@ -81,7 +81,7 @@ public sealed class RedisJobTests(RedisJobTests.Fixture app) : IClassFixture<Red
         return job.Output;
     }
 
-    public sealed class Fixture : IAsyncLifetime, IDisposable
+    public sealed class Fixture : IAsyncLifetime
     {
         private readonly TemporaryFolder _folder = new();
         private Task? _starting;
@@ -90,16 +90,15 @@ public sealed class RedisJobTests(RedisJobTests.Fixture app) : IClassFixture<Red
 
         internal TlsRedisServer Redis { get; } = new();
 
-        public Task InitializeAsync() => Task.CompletedTask;
+        public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             if (_member is not null) await _member.DisposeAsync();
             if (_account is not null) await _account.DisposeAsync();
             await Redis.DisposeAsync();
+            _folder.Dispose();
         }
-
-        public void Dispose() => _folder.Dispose();
 
         /// <summary>Starts the servers at the first call, so that a test can be skipped.</summary>
         internal async Task<PipelineClient> ConnectAsync()
@@ -110,7 +109,7 @@ public sealed class RedisJobTests(RedisJobTests.Fixture app) : IClassFixture<Red
 
         private async Task StartAsync()
         {
-            Skip.IfNot(OperatingSystem.IsLinux(), "Only on Linux does SSL_CERT_FILE make .NET trust a certificate.");
+            Assert.SkipUnless(OperatingSystem.IsLinux(), "Only on Linux does SSL_CERT_FILE make .NET trust a certificate.");
             await Redis.StartAsync();
             _account = await AzuriteAccount.StartAsync(NodeTools.Folder, default);
             _member = new MemberProcess(_folder["member"], new Dictionary<string, string>

@@ -26,7 +26,7 @@ public sealed class BlobTransportTests : ExchangeContract, IDisposable
 }
 
 /// <summary>Over TLS, with a certificate that names another host.</summary>
-public sealed class DirectTransportTests : ExchangeContract, IAsyncLifetime, IDisposable
+public sealed class DirectTransportTests : ExchangeContract, IAsyncLifetime
 {
     private const string Key = "the cluster's key";
 
@@ -70,7 +70,7 @@ public sealed class DirectTransportTests : ExchangeContract, IAsyncLifetime, IDi
         await Assert.ThrowsAsync<ExchangeException>(() => waiting);
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var (url, certificate) = (new Uri("http://127.0.0.1:0"), CreateCertificate("own.pem"));
         _transport = Create(Key, certificate);
@@ -80,9 +80,11 @@ public sealed class DirectTransportTests : ExchangeContract, IAsyncLifetime, IDi
         _transport.Advertise(_address);
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
-
-    public void Dispose() => _folder.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _folder.Dispose();
+    }
 
     private protected override Task<IExchangeTransport> ConnectAsync() => Task.FromResult<IExchangeTransport>(_transport);
 
@@ -111,7 +113,7 @@ public sealed class RedisTransportTests : ExchangeContract, IAsyncLifetime
 {
     private RedisServer Server { get; } = new();
 
-    [SkippableFact]
+    [Fact]
     public async Task Wait_WhileTheServerRestarts_Ends_AndTheNextSessionWorks()
     {
         await using var receiver = await OpenAsync(1);
@@ -125,7 +127,7 @@ public sealed class RedisTransportTests : ExchangeContract, IAsyncLifetime
         Assert.Equal([7], await next.ReceiveAsync(0, "a/", Patient, default));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Open_WithAWrongPassword_NamesTheSetting_ButNotItsValue()
     {
         await ConnectAsync();
@@ -149,9 +151,12 @@ public sealed class RedisTransportTests : ExchangeContract, IAsyncLifetime
         Assert.Matches(@"^Redis cannot be reached \(\w+\)\. Check the setting PipelineRedisConnection\.$", error.Message);
     }
 
-    public Task InitializeAsync() => RedisServer.Program is null ? Task.CompletedTask : Server.StartAsync(default);
+    public async ValueTask InitializeAsync()
+    {
+        if (RedisServer.Program is not null) await Server.StartAsync(default);
+    }
 
-    public async Task DisposeAsync() => await Server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Server.DisposeAsync();
 
     private protected override Task<IExchangeTransport> ConnectAsync()
     {

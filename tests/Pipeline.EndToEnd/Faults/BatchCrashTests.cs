@@ -1,6 +1,5 @@
 using System.Globalization;
 using Pipeline.Batch;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 
@@ -26,16 +25,16 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    [SkippableFact]
+    [Fact]
     public Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: false);
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public Task Jobs_HostKilledOverBlobs_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: true);
 
     private async Task CrashAsync(bool overBlobs)
     {
-        Skip.If(TestPlatform.IsWine, "Wine asks another process for each status of a file, which makes these shuffles too slow.");
+        Assert.SkipWhen(TestPlatform.IsWine, "Wine asks another process for each status of a file, which makes these shuffles too slow.");
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));
         var kills = Kills.Of(AllKills);
         // More tasks than one orchestration looks after, but in one case only: it does not matter to them where their data is.

@@ -10,7 +10,7 @@ public sealed class CancelCrashTests : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-cancel-");
     private readonly SalesSpecs _sales = new();
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     [Trait("Tier", "Long")]

@@ -5,19 +5,13 @@ using Pipeline.Embedded.Hosting;
 
 namespace Pipeline.EndToEnd.Faults;
 
-/// <summary>The program of this assembly, apart from its tests: a host with <see cref="CrashWorkload"/> or <see cref="EventWorkload"/> as its app, to be killed.</summary>
+/// <summary>A host with <see cref="CrashWorkload"/> as its app, to be killed.</summary>
 internal static class CrashHost
 {
-    public static async Task<int> Main(string[] args)
-    {
-        if (args is [EventWorkload.Verb, var folder, var seen]) return await EventWorkload.HostAsync(folder, seen);
-        if (args is [TableWriter.Verb, var store, var first, var count]) return await TableWriter.AppendAsync(store, first, count);
-        if (args is not [var root, var journal, var life])
-        {
-            await Console.Error.WriteLineAsync("This is a test project; run it with: dotnet test tests/Pipeline.EndToEnd");
-            return 2;
-        }
+    public const string Verb = "task-hub";
 
+    public static async Task<int> RunAsync(string root, string journal, string life)
+    {
         using var record = new CrashJournal(journal, int.Parse(life, CultureInfo.InvariantCulture));
         await using var host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
         {

@@ -10,7 +10,6 @@ using Pipeline.Embedded.EventHubs.Trigger;
 using Pipeline.EndToEnd.EventHubs;
 using Pipeline.Storage;
 using Pipeline.Streams;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 
@@ -56,10 +55,10 @@ public sealed class EventCrashTests(ITestOutputHelper output) : IDisposable
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{again} of {running.Count} events were delivered again."));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Host_FrozenUntilAnotherHasItsPartitions_MovesNoCheckpointBackWhenItWakes()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Freezing a process takes signals, and Linux's account of processes.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Freezing a process takes signals, and Linux's account of processes.");
         await using var running = await RunningEndpoint.StartAsync();
         var store = new DirectoryObjectStore(Path.Combine(_folder.FullName, "store"));
         await using var one = Start("one", ("EventHubsConnection", running.ConnectionString));

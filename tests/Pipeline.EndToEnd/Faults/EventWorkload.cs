@@ -57,7 +57,7 @@ public sealed class EventWorkload(EventWorkload.Notes notes)
         /// <summary>Notes events: partition, sequence number, text.</summary>
         public void Add(string partitionContext, EventData[] events)
         {
-            var partition = System.Text.Json.JsonDocument.Parse(partitionContext).RootElement.GetProperty("PartitionId").GetString();
+            var partition = System.Text.Json.JsonElement.Parse(partitionContext).GetProperty("PartitionId").GetString();
             var lines = string.Concat(events.Select(one => string.Create(CultureInfo.InvariantCulture, $"{partition}\t{one.SequenceNumber}\t{one.EventBody}\n")));
             lock (_lock) _file.Write(Encoding.UTF8.GetBytes(lines));
         }

@@ -1,7 +1,5 @@
 using System.Net;
-using System.Net.Http.Json;
 using Pipeline.Batch;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 
@@ -10,7 +8,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-full-");
 
-    [SkippableFact]
+    [Fact]
     public async Task TaskHub_DiskFullWhileItWorks_WaitsSaysSoAndGoesOn()
     {
         SmallDisk.RequireSupport();
@@ -35,7 +33,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(ran.Count, ran.Select(run => run.Label).Distinct().Count());
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Dataset_OnAFullDisk_CanBeDeleted()
     {
@@ -56,7 +54,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
         Assert.True(deleted.IsSuccessStatusCode, await deleted.Content.ReadAsStringAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task TaskHub_KilledWhileItsDiskIsFull_LosesNothingThatItAcknowledged()
     {
         SmallDisk.RequireSupport();
@@ -90,7 +88,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
         Assert.Equal($"Completed {CrashWorkload.SumOfATree("tree")}", await again.GetStringAsync(new Uri("end/tree", UriKind.Relative), limit.Token));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     public async Task BatchJob_DiskFullMidWay_EndsWithDuckDbsAnswerWhenThereIsRoomAgain(bool overBlobs)

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Governance;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 

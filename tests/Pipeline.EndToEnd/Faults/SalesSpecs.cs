@@ -38,7 +38,7 @@ internal sealed class SalesSpecs : IDisposable
 
     /// <summary>DuckDB's own answer, in the form of <see cref="BatchClient.RowsAsync"/>.</summary>
     public IReadOnlyList<string> Answer(string query) =>
-        [.. _data.Ask(query).Select(row => string.Join(", ", JsonDocument.Parse(row).RootElement.EnumerateObject().Select(column => column.Value.GetRawText())))];
+        [.. _data.Ask(query).Select(row => string.Join(", ", JsonElement.Parse(row).EnumerateObject().Select(column => column.Value.GetRawText())))];
 
     public void Dispose() => _data.Dispose();
 }

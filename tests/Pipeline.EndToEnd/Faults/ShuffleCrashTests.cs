@@ -4,7 +4,6 @@ using System.Text.Json;
 using Pipeline.Batch;
 using Pipeline.Jobs;
 using Pipeline.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 
@@ -28,7 +27,7 @@ public sealed class ShuffleCrashTests(ITestOutputHelper output) : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     [Trait("Tier", "Long")]

@@ -2,7 +2,6 @@ using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
 using Pipeline.Simulation;
 using Pipeline.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 

@@ -1,10 +1,8 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Governance;
 using Pipeline.Jobs;
 using Pipeline.Tests.Storage.Subjects;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 
@@ -64,7 +62,7 @@ public sealed class SubjectCrashTests(ITestOutputHelper output) : IDisposable
         for (var i = 0; i < Datasets; i++)
         {
             await again.EnsureSubmittedAsync($"rest{i}", $$"""{"kind":"batch","name":"rest","tables":{"p":"people{{i}}"},"query":"select count(*), sum(n) from p"}""", limit.Token);
-            Assert.Equal(_data.Ask($"SELECT count(*) || ', ' || sum(range) AS x FROM range(500) WHERE range % 50 <> {i}").Select(row => JsonDocument.Parse(row).RootElement.GetProperty("x").GetString()!), await again.RowsAsync($"rest{i}", limit.Token));
+            Assert.Equal(_data.Ask($"SELECT count(*) || ', ' || sum(range) AS x FROM range(500) WHERE range % 50 <> {i}").Select(row => JsonElement.Parse(row).GetProperty("x").GetString()!), await again.RowsAsync($"rest{i}", limit.Token));
         }
 
         // It holds some files as long as it runs.

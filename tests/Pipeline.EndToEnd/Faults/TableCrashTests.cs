@@ -1,7 +1,6 @@
 using System.Globalization;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 
@@ -14,7 +13,7 @@ public sealed class TableCrashTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     public async Task Append_FromProcessesThatAreKilled_HasWhatWasAcknowledgedOnce(bool blobs)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 
@@ -67,7 +66,8 @@ public sealed class TaskHubCrashTests(ITestOutputHelper output) : IDisposable
 
     private static HostProcess Start(string root, string journal, int life) =>
         HostProcess.Start(
-            HostProcess.Command("Pipeline.EndToEnd", root, journal, life.ToString(CultureInfo.InvariantCulture)), Path.GetDirectoryName(root)!);
+            HostProcess.Command("Pipeline.EndToEnd", CrashHost.Verb, root, journal, life.ToString(CultureInfo.InvariantCulture)),
+            Path.GetDirectoryName(root)!);
 
     // A life without activities ends while the host starts and takes up its work.
     private static async Task LiveAndDieAsync(HostProcess host, int? activities, Random random, CancellationToken cancellationToken)

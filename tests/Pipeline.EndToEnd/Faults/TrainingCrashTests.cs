@@ -1,7 +1,6 @@
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Training;
 using Pipeline.Jobs;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Faults;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -22,7 +21,7 @@ public sealed class WriterOutageTests : IAsyncLifetime
     private readonly ConcurrentDictionary<string, Outage> _outages = new();
     private TableWriters _writers = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _writers = await TableWriters.StartAsync();
         _writers.Store.BeforeLookup = call => OutageAt(call.Path)?.BeforeCall();
@@ -30,7 +29,7 @@ public sealed class WriterOutageTests : IAsyncLifetime
         _writers.Store.After = call => Task.Run(() => OutageAt(call.Path)?.AfterWrite(call.Path));
     }
 
-    public async Task DisposeAsync() => await _writers.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _writers.DisposeAsync();
 
     [Theory]
     [InlineData("upload", Log, WithRow)]

@@ -7,8 +7,8 @@ public sealed class OneApp : IAsyncLifetime
     public RunningApp App { get; private set; } = null!;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => App = await RunningApp.StartAsync();
+    public async ValueTask InitializeAsync() => App = await RunningApp.StartAsync();
 
     /// <inheritdoc/>
-    public async Task DisposeAsync() => await App.DisposeAsync();
+    public async ValueTask DisposeAsync() => await App.DisposeAsync();
 }

@@ -8,6 +8,6 @@ internal static class Requires
     {
         if (condition) return;
         Assert.False(Environment.GetEnvironmentVariable("CI") == "true", message);
-        throw new SkipException(message);
+        Assert.Skip(message);
     }
 }

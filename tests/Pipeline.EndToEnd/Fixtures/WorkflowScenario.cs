@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.Jobs;

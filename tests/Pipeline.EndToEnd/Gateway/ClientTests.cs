@@ -14,7 +14,7 @@ public sealed class ClientTests(GatewaySite site)
 {
     private string Url => $"postgresql://anyone:{site.KeyOf("analyst")}@{site.Server.Address}/pipeline";
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(@"\dt sal*", "public,sales,table,submitter")]
     [InlineData(@"\d", "public,north,view,submitter\n")]
     [InlineData(@"\dm+", "public,totals,materialized view,submitter,permanent")]
@@ -27,7 +27,7 @@ public sealed class ClientTests(GatewaySite site)
     public async Task Psql_Command_PrintsThis(string command, string expected) =>
         Assert.Contains(expected, (await ClientPrograms.RunAsync("psql", Url, "-X", "--csv", "-c", command)).Expect(0).Out);
 
-    [SkippableFact]
+    [Fact]
     public async Task Psql_QueryWithParameters_GivesItsRows()
     {
         using var folder = new TemporaryFolder();
@@ -36,13 +36,13 @@ public sealed class ClientTests(GatewaySite site)
         Assert.Equal("3\n", (await ClientPrograms.RunAsync("psql", Url, "-XAt", "-f", folder["query.sql"])).Expect(0).Out);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     public async Task PsycopgAndSqlAlchemy_TheirChecks_Pass(bool isPostgres) =>
         (await ClientPrograms.RunAsync("python", Source("clients.py"), isPostgres ? site.PostgresUrl("analyst") : Url)).Expect(0);
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     public async Task Jdbc_MetadataAndPreparedQuery_AreRight(bool isPostgres)
@@ -63,7 +63,7 @@ public sealed class ClientTests(GatewaySite site)
             outcome.Expect(0).Out.TrimEnd().Split('\n'));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Gateway_Tls_IsOfferedAndIsNeededBeyondLoopback()
     {
         using var folder = new TemporaryFolder();
@@ -82,7 +82,7 @@ public sealed class ClientTests(GatewaySite site)
         (await secure.EndAsync()).Expect(0);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Serve_WithBothPorts_AnswersInTheDialectOfEach()
     {
         using var folder = new TemporaryFolder();

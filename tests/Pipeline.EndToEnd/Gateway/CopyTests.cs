@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text;
 using Npgsql;
 
@@ -27,7 +26,7 @@ public sealed class CopyTests(GatewaySite site)
         insert into source (id, x, a) values (0, 'NaN', '{}'), (-1, '-Infinity', null)
         """;
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("")]
     [InlineData("(format binary)")]
     [InlineData("(format csv, header)")]

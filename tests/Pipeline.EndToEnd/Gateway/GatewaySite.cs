@@ -26,7 +26,7 @@ public sealed class GatewaySite : IAsyncLifetime
 
     public string KeyOf(string role) => _keys[role];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         App = await RunningApp.StartAsync();
         foreach (var role in AccessSettings.RoleWords)
@@ -60,7 +60,7 @@ public sealed class GatewaySite : IAsyncLifetime
         return connection;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Server.DisposeAsync();
         await PostgresServer.DisposeAsync();

@@ -1,5 +1,4 @@
 using System.Data;
-using System.Net.Http.Json;
 using Npgsql;
 using Pipeline.Governance;
 using Pipeline.Jobs;

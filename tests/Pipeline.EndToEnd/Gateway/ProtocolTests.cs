@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.Gateway;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Gateway;
 

@@ -1,6 +1,5 @@
 using Npgsql;
 using Pipeline.EndToEnd.Faults;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Gateway;
 

@@ -12,17 +12,17 @@ public sealed class ToolTests(GatewaySite site)
 {
     private string Url => site.PostgresUrl("operator");
 
-    [SkippableFact]
+    [Fact]
     public async Task PandasToSql_ItsChecks_Pass() => (await ClientPrograms.RunAsync("python", Source("use_to_sql.py"), Url)).Expect(0);
 
-    [SkippableFact]
+    [Fact]
     public async Task NodePostgres_ItsChecks_Pass()
     {
         await NodeTools.InstallAsync();
         await RunAsync("node", "use_node.mjs");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Psql_CopyInAWindowsEncoding_KeepsTheFile()
     {
         using var folder = new TemporaryFolder();
@@ -44,7 +44,7 @@ public sealed class ToolTests(GatewaySite site)
         Assert.Equal(file, await File.ReadAllBytesAsync(folder["out.csv"]));
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Long")]
     [InlineData("superset/bin/python", "use_superset.py")]
     [InlineData("connectorx/bin/python", "use_connectorx.py")]
@@ -61,7 +61,7 @@ public sealed class ToolTests(GatewaySite site)
         await RunAsync(Path.Combine(tools!, program), script);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Statements_OfTheShapeOfOtherTools_GiveTheRowsOfPostgres()
     {
         await using var theirs = await ScratchPostgres.CreateAsync();

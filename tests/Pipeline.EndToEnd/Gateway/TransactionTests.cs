@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Npgsql;
 using Pipeline.Client;
@@ -16,7 +15,7 @@ public sealed class TransactionTests(GatewaySite site) : IAsyncLifetime
     private NpgsqlConnection _own = null!;
     private NpgsqlConnection _other = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _own = await site.OpenPostgresAsync("operator", $"Search Path={_schema}");
         _other = await site.OpenPostgresAsync("operator", $"Search Path={_schema}");
@@ -24,7 +23,7 @@ public sealed class TransactionTests(GatewaySite site) : IAsyncLifetime
         await _own.ExecuteAsync("create table a (id int primary key, n int); insert into a values (1, 0), (2, 0)");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _own.DisposeAsync();
         await _other.DisposeAsync();

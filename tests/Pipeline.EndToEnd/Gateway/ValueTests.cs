@@ -3,7 +3,6 @@ using Npgsql;
 using NpgsqlTypes;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Fixtures;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Gateway;
 
@@ -16,7 +15,7 @@ public sealed class ValueTests(GatewaySite site, ITestOutputHelper output)
     private static readonly string[] s_pieces =
         ["'", "\\", "\"", "{", "}", ",", " ", "NULL", "$1", "--", "/*", ";", "\n", "é", "😀", "x"];
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     public async Task Values_AtRandom_AreThoseOfPostgres(bool isPostgres)

@@ -15,10 +15,10 @@ public sealed class RegionalApps : IAsyncLifetime
     public Task<RunningApp> InAsync(string region) => _apps.GetOrAdd(region, StartAsync);
 
     /// <inheritdoc/>
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var app in _apps.Values.Where(app => app.IsCompletedSuccessfully))
             await (await app).DisposeAsync();

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Pipeline.EndToEnd.Fixtures;
@@ -56,10 +55,10 @@ public sealed class ResidencyJobTests(RegionalApps apps) : IClassFixture<Regiona
         Assert.Contains("residency/read", (await abroad.RefusedAsync(Workflow)).Detail, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Command_WithAGovernedInput_RunsOnlyWhereItMay_AndItsOutputCarriesThePolicyOn()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         const string Copy = """
             { "kind": "command", "name": "copy", "command": ["cp", "-r", "tables/p/.", "out"], "tables": { "p": "patients" },
               "output": { "files": "out/*.parquet", "dataset": "copied" } }

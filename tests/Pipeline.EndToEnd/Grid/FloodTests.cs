@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Grid.Wire;
@@ -16,7 +15,7 @@ public sealed class FloodTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Requests_TenThousandAtOnce_AreAnsweredInBoundedMemory()
     {
         Requires.That(OperatingSystem.IsLinux(), "This test reads the memory of a process from /proc.");

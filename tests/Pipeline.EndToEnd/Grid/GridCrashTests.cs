@@ -5,7 +5,6 @@ using Pipeline.Grid.Applications;
 using Pipeline.Grid.Applications.Alignment;
 using Pipeline.Jobs;
 using Pipeline.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Grid;
 
@@ -32,7 +31,7 @@ public sealed class GridCrashTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public Task Job_HostKilledAgainAndAgain_EveryUnitIsInTheResultOnceAndRight() => CrashAsync(overBlobs: false);
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public Task Job_HostKilledOverBlobs_EveryUnitIsInTheResultOnceAndRight() => CrashAsync(overBlobs: true);
 
@@ -95,7 +94,7 @@ public sealed class GridCrashTests(ITestOutputHelper output) : IDisposable
     // As this process computes it, undisturbed.
     private static async Task<IReadOnlyList<string>> ExpectedAsync(AlignmentApplication application, IObjectStore store, string reference, CancellationToken cancellationToken)
     {
-        var parameters = System.Text.Json.JsonDocument.Parse(Spec).RootElement.GetProperty("parameters");
+        var parameters = System.Text.Json.JsonElement.Parse(Spec).GetProperty("parameters");
         var expected = new List<string>();
         await foreach (var draft in application.SplitAsync(new GridSource(null, null, parameters), store, cancellationToken))
         {

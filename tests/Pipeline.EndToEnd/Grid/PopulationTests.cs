@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +10,6 @@ using Pipeline.Grid.Applications.Alignment;
 using Pipeline.Grid.Wire;
 using Pipeline.Jobs;
 using Pipeline.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Grid;
 

@@ -30,7 +30,7 @@ public sealed partial class PortingTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Try_RandomPairedReads_AsAPipeAndAsFiles_EqualsTheNativeBuild()
     {
         await BuildAsync(Summing);
@@ -52,7 +52,7 @@ public sealed partial class PortingTests : IDisposable
         }
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("""long n = 1000000; volatile long square = n * n; printf("a\n%ld\n", square);""",
         "Line 2 of the output differs:\n    module: -727379968\n    native: 1000000000000")]
     [InlineData("""volatile char big[9000000]; for (int i = 0; i < sizeof big; i++) big[i] = 1;""",
@@ -68,7 +68,7 @@ public sealed partial class PortingTests : IDisposable
         Assert.Contains(said, await TryAsync(4, $$""" "range": { "from": 1, "to": 1 } {{outputs}}"""), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Build_AFormatThatDoesNotFit32Bits_IsAnError()
     {
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => BuildAsync("""
@@ -102,7 +102,7 @@ public sealed partial class PortingTests : IDisposable
 
     private async Task BuildAsync(string source)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The guide's flags are those for Debian.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The guide's flags are those for Debian.");
         Requires.That(File.Exists("/usr/lib/wasm32-wasi/libc.a"),
             "This test needs Debian's clang, lld, wasi-libc and libclang-rt-dev-wasm32.");
         Directory.CreateDirectory(Path.Combine(_folder, "data/m"));

@@ -14,7 +14,7 @@ public sealed class ResultUploadsOverBlobsTests(AzuriteFixture fixture) : Result
 
     protected override IEnumerable<int> Cuts => [0, 1, 2, 20, 38, 39];
 
-    public async Task InitializeAsync() => _store = new BlobObjectStore(new BlobServiceClient((await fixture.GetAsync()).ConnectionString, BlobObjectStore.ClientOptions()));
+    public async ValueTask InitializeAsync() => _store = new BlobObjectStore(new BlobServiceClient((await fixture.GetAsync()).ConnectionString, BlobObjectStore.ClientOptions()));
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

@@ -36,7 +36,7 @@ public sealed class VolunteerCrashTests : IDisposable
         Assert.Equal(Rows(await app.ResultAsync(undisturbed)), Rows(await app.ResultAsync(killed)));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Volunteer_CtrlC_SavesAndLeavesWith130()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");
@@ -51,7 +51,7 @@ public sealed class VolunteerCrashTests : IDisposable
         Assert.Single(Directory.EnumerateFiles(Path.Combine(_folder, "one", "tasks"), "checkpoint", SearchOption.AllDirectories));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Volunteer_ByDefault_GivesEveryThreadTheLowestPriority()
     {

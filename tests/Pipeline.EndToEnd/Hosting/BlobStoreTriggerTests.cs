@@ -16,7 +16,7 @@ public sealed class BlobStoreTriggerTests(AzuriteFixture fixture) : IClassFixtur
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Blob_EachVersion_RunsOnceAlsoOverRestarts()
     {
         var azurite = await fixture.GetAsync();

@@ -372,8 +372,8 @@ public sealed class DurableHttpApiTests(DurableHttpApiTests.Fixture shared) : IC
     {
         internal DurableHttpApi Api { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Api = await DurableHttpApi.StartAsync();
+        public async ValueTask InitializeAsync() => Api = await DurableHttpApi.StartAsync();
 
-        public async Task DisposeAsync() => await Api.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Api.DisposeAsync();
     }
 }

@@ -8,9 +8,9 @@ public sealed class DurableHttpListTests : IAsyncLifetime
 {
     private DurableHttpApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await DurableHttpApi.StartAsync();
+    public async ValueTask InitializeAsync() => _api = await DurableHttpApi.StartAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
     public async Task List_InPages_HandsOutATokenWhileThereAreMore()

@@ -11,7 +11,7 @@ namespace Pipeline.EndToEnd.Install;
 [Trait("Tier", "Long")]
 public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<PublishedAzureApp>
 {
-    [SkippableFact]
+    [Fact]
     public async Task Package_IsCompiledAhead_AndHasOnlyWhatRunsOnLinux()
     {
         await azure.EnsureStartedAsync();
@@ -21,7 +21,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.All(assemblies, file => Assert.True(AzurePackage.IsReadyToRun(file), file));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Doctor_LoadsEveryLibrary_AndFindsNoProblem()
     {
         await azure.EnsureStartedAsync();
@@ -33,7 +33,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.All(["DuckDB", "SkiaSharp", "ONNX Runtime", "librdkafka"], library => Assert.Matches($@"ok +{library} +v?\d", report));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Batch_Flights_EqualsDuckDb()
     {
         await azure.EnsureStartedAsync();
@@ -49,7 +49,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.Equal(duckDb.Ask(query), duckDb.Ask($"from '{Path.Combine(azure.Folder, "flights.parquet")}'"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Merge_InsertsUpdatesAndDeletes()
     {
         await azure.EnsureStartedAsync();
@@ -63,7 +63,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.Equal("id,n\n1,10\n2,5\n4,40\n", await azure.RunAsync("query", "from stock order by id", "-o", "csv"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stream_WritesToAKafkaTopic()
     {
         await azure.EnsureStartedAsync();
@@ -81,7 +81,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.Equal([2, 4, 6], consumer.Take(3).Select(record => (int)JsonNode.Parse(record.Message.Value!)!["n"]!).Order());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Train_OnATable_PredictsNewRows()
     {
         await azure.EnsureStartedAsync();
@@ -89,7 +89,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         await TinyTable.TrainAndPredictAsync(azure.Folder, azure.RunAsync);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Train_OnPngImages_TellsDarkFromLight()
     {
         await azure.EnsureStartedAsync();
@@ -111,7 +111,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.Equal(["""{"n":40}"""], duckDb.Ask(right));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Predict_WithAnImportedOnnxModel_EqualsPyTorch()
     {
         await azure.EnsureStartedAsync();
@@ -127,7 +127,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
             Assert.Equal((double)pair.First![1]!, double.Parse(pair.Second[^1], CultureInfo.InvariantCulture), 1e-5));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Simulation_GivesTheLocalRuntimesFigures()
     {
         await azure.EnsureStartedAsync();
@@ -140,7 +140,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.Equal(expected.Rows.Select(row => row.GetRawText()), actual.Rows.Select(row => row.GetRawText()));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Grid_WithAQuorumOfVolunteers_FindsTheLongestSequence()
     {
         await azure.EnsureStartedAsync();
@@ -151,7 +151,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.Contains(Collatz.Longest, rows, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Command_CommitsTheRowsOfEachTask()
     {
         await azure.EnsureStartedAsync();
@@ -162,7 +162,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         Assert.Equal("n\n0\n1\n2\n", await azure.RunAsync("query", "from printed order by n", "-o", "csv"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Workflow_RunsItsStepsInOrder()
     {
         await azure.EnsureStartedAsync();

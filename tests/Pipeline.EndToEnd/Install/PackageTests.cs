@@ -13,9 +13,9 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
 {
     private const int MaxPackageBytes = 100_000_000;
 
-    public Task InitializeAsync() => packages.EnsurePackedAsync();
+    public async ValueTask InitializeAsync() => await packages.EnsurePackedAsync();
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public async Task Tool_Installed_RunsAQueryAndAStarterSpec()
@@ -42,7 +42,7 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
         Assert.Contains(tools, (await RunAsync(command, empty, "completion", "bash")).Out, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Template_Instantiated_PassesItsTestsAndRunsLocallyAndAsPublished()
     {
         var (app, hive) = (packages.Folder("my-app"), packages.Folder("hive"));
@@ -69,7 +69,7 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
         var tariffs = await RunAsync("dotnet", app, [.. local, "query", "from tariffs order by zone", "--output", "csv"]);
         ShownOutput.FirstOf("functions/docs/guides/csharp-functions.md").AssertMatches(tariffs.Out);
         // The OpenAPI document needs the modules' XML documentation.
-        Assert.True(File.Exists(Path.Combine(app, "src/Heat.Local/bin/Debug/net10.0/Pipeline.Jobs.xml")));
+        Assert.True(File.Exists(Path.Combine(app, "src/Heat.Local/bin/Debug/net11.0/Pipeline.Jobs.xml")));
 
         PublishedAzureApp.RequirePlatform();
         // Compiling ahead of time is set in a file that the app's own package shares, and is tested there.

@@ -56,7 +56,7 @@ public sealed class Packages : IAsyncLifetime
     public Task<string> EnsurePublishedForWindowsAsync() => _forWindows ??= PublishForWindowsAsync();
 
     /// <inheritdoc/>
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     private async Task<string> PublishForWindowsAsync()
     {
@@ -70,10 +70,10 @@ public sealed class Packages : IAsyncLifetime
         RunAsync("dotnet", Repository.Root, ["pack", "Pipeline.sln", "--output", Source, "-p:RunAnalyzers=false", .. AsBuilt]);
 
     /// <inheritdoc/>
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Directory.Delete(_root, recursive: true);
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 
     /// <summary>Runs a program, which must succeed.</summary>

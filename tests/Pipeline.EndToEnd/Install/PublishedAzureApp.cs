@@ -6,7 +6,7 @@ using Pipeline.EndToEnd.Fixtures;
 namespace Pipeline.EndToEnd.Install;
 
 /// <summary>The Azure package, read-only as on Azure, running in the official worker with its data in Azurite.</summary>
-public sealed class PublishedAzureApp(Packages packages) : IAsyncLifetime, IDisposable
+public sealed class PublishedAzureApp(Packages packages) : IAsyncLifetime
 {
     private Task? _started;
     private ReadOnlyFolder? _package;
@@ -28,7 +28,7 @@ public sealed class PublishedAzureApp(Packages packages) : IAsyncLifetime, IDisp
 
     /// <summary>Skips the test unless this machine can run what is published for Azure.</summary>
     public static void RequirePlatform() =>
-        Skip.IfNot(RuntimeInformation.RuntimeIdentifier == "linux-x64", "The package is for linux-x64.");
+        Assert.SkipUnless(RuntimeInformation.RuntimeIdentifier == "linux-x64", "The package is for linux-x64.");
 
     /// <summary>Publishes and starts the app at the first call.</summary>
     public Task EnsureStartedAsync() => _started ??= StartAsync();
@@ -45,18 +45,17 @@ public sealed class PublishedAzureApp(Packages packages) : IAsyncLifetime, IDisp
     }
 
     /// <inheritdoc/>
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var part in new IAsyncDisposable?[] { _app, _kafka, _storage }.OfType<IAsyncDisposable>())
             await part.DisposeAsync();
+        _package?.Dispose();
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _package?.Dispose();
-
     private async Task StartAsync()
     {
         RequirePlatform();

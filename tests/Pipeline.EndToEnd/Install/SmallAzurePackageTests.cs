@@ -6,11 +6,11 @@ namespace Pipeline.EndToEnd.Install;
 /// <summary>The Azure package with <c>PIPELINE_TRAINING=false</c>.</summary>
 [Collection(Packages.Collection)]
 [Trait("Tier", "Long")]
-public sealed class SmallAzurePackageTests(Packages packages, Xunit.Abstractions.ITestOutputHelper output)
+public sealed class SmallAzurePackageTests(Packages packages, ITestOutputHelper output)
 {
     private const long MaxBytes = 250_000_000;
 
-    [SkippableFact]
+    [Fact]
     public async Task Package_WithoutTraining_IsSmall_TrainsTrees_AndRejectsNetworksWithTheRemedy()
     {
         PublishedAzureApp.RequirePlatform();

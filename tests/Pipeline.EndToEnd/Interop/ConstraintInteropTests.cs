@@ -11,7 +11,7 @@ public sealed class ConstraintInteropTests
 {
     private const string Row = "select 1 as id, 'ab' as \"My s\", 1.50::decimal(8,2) as pay, date '2026-05-01' as day, true as ok";
 
-    [SkippableFact]
+    [Fact]
     public async Task DeltaRs_EnforcesTheRules_OrIsLockedOut()
     {
         using var engines = await DeltaEngines.StartAsync();

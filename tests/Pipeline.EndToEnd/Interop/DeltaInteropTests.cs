@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Pipeline.Client;
@@ -9,12 +8,11 @@ using Pipeline.Governance;
 using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Interop;
 
 /// <summary>The real delta-rs and Polars read what Pipeline writes, with equal rows, and the other way round.</summary>
-public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
 {
     // Each list holds values of one column in the order in which its type widens.
     private static readonly (string Name, string[] Values)[] s_columns =
@@ -39,7 +37,7 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
     private int _rows;
     private int _rewrites;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _app = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
         {
@@ -49,16 +47,15 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
         _client = new PipelineClient(_app.Http);
     }
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _app.DisposeAsync();
         _client.Dispose();
         _duck.Dispose();
         _folder.Dispose();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Table_AfterEachOfManyRandomChanges_IsReadByOtherEngines()
     {
         using var engines = await DeltaEngines.StartAsync();
@@ -81,7 +78,7 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("delta-rs")]
     [InlineData("polars")]
     public async Task Table_OfAnotherEngine_IsReadAndAppendedToByBoth(string engine)
@@ -114,7 +111,7 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
                 .Rows[0].EnumerateArray());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task PartitionedOutput_WithAwkwardValues_IsReadByOtherEngines()
     {
         using var engines = await DeltaEngines.StartAsync();

@@ -3,14 +3,13 @@ using System.Text.Json;
 using Pipeline.Client;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Interop;
 
 /// <summary>Random merges leave the same rows as in delta-rs, which reads both tables.</summary>
 public sealed class MergeInteropTests(ITestOutputHelper output)
 {
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Merges_WithRandomClauses_EqualThoseOfDeltaRs()
     {

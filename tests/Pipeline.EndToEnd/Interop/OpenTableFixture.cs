@@ -30,9 +30,9 @@ public sealed class OpenTableFixture : IAsyncLifetime
         return engine.RunAsync("open", new { action = "open", name, options });
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _engines.ForEach(engine => engine.Dispose());
         if (_app is not null) await _app.DisposeAsync();

@@ -10,7 +10,7 @@ public sealed class OpenTableInteropTests(OpenTableFixture fixture) : IClassFixt
 
     private DatasetListing Listing => fixture.App.Services.GetRequiredService<DatasetListing>();
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("drop table #; create table # as select 7 n", "7")]
     [InlineData("alter table # rename to #_old; create table # as select 7 n", "7")]
     [InlineData("drop table #; undrop table #", "100 200")]
@@ -24,7 +24,7 @@ public sealed class OpenTableInteropTests(OpenTableFixture fixture) : IClassFixt
         Assert.Equal(rows, await engine.AskAsync(new { action = "read" }));
     });
 
-    [SkippableFact]
+    [Fact]
     public Task Compaction_OfAnOpenTable_BringsNoDroppedRowsBack() => WithEachAsync(async (engine, table) =>
     {
         await RunAsync(table, "drop table #; create table # as select 7 n; insert into # values (8)");
@@ -37,7 +37,7 @@ public sealed class OpenTableInteropTests(OpenTableFixture fixture) : IClassFixt
         Assert.Single((await Listing.Log.FindAsync(table, default))!.Files);
     });
 
-    [SkippableFact]
+    [Fact]
     public Task Vacuum_AfterCheckpointsOfBothEngines_SparesWhatUndropNeeds() => WithEachAsync(async (engine, table) =>
     {
         await RunAsync(table, "drop table #; create table # as select 7 n");
@@ -54,7 +54,7 @@ public sealed class OpenTableInteropTests(OpenTableFixture fixture) : IClassFixt
         Assert.Equal("100 200", await RunAsync(table, "from #"));
     });
 
-    [SkippableFact]
+    [Fact]
     public Task Purge_TakesPartitionValuesOutOfAForeignCheckpoint_WhichStaysReadable() => WithEachAsync(async (engine, table) =>
     {
         await RunAsync(table, "drop table # purge; create table # partitioned by (city) as select 1 n, 'Bad Ems' city");

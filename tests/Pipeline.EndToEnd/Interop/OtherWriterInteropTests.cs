@@ -18,7 +18,7 @@ public sealed class OtherWriterInteropTests : IDisposable
         _folder.Dispose();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Table_AfterAFailedAndASuccessfulWriteOfDeltaRs_HasOnlyTheCommittedRows()
     {
         using var engines = await DeltaEngines.StartAsync();
@@ -42,7 +42,7 @@ public sealed class OtherWriterInteropTests : IDisposable
         Task<JobResult> RunAsync(string query) => app.RunAsync($$"""{ "kind": "batch", "name": "job", "query": "{{query}}" }""");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_OfAnotherTableUnderAnExistingName_AddsNoneOfItsFiles()
     {
         using var engines = await DeltaEngines.StartAsync();
@@ -57,7 +57,7 @@ public sealed class OtherWriterInteropTests : IDisposable
         Assert.Single(Directory.GetFiles(_folder[".pipeline", "store", "datasets", "t"], "*.parquet"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Upload_OfATableThatHasMovedOn_HasTheRowsOfItsLastVersion(bool isOurs)

@@ -7,7 +7,7 @@ namespace Pipeline.EndToEnd.Interop;
 /// <summary>delta-rs and Polars read tables whose schema statements have changed, and materialized views.</summary>
 public sealed class SchemaChangeInteropTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Engines_AfterEveryKindOfChange_ReadTheSameRows()
     {
         using var engines = await DeltaEngines.StartAsync();

@@ -19,7 +19,7 @@ public sealed class StrayQuoteTests : IDisposable
         _folder.Dispose();
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(',')]
     [InlineData(';')]
     [InlineData('\t')]
@@ -37,7 +37,7 @@ public sealed class StrayQuoteTests : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Convert_StrayQuotesAtTheStartOfValues_GivesTheRowsOfPythonOrNamesTheLine()
     {
         var outcomes = new HashSet<string>();

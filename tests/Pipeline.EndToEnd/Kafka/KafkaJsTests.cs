@@ -7,7 +7,7 @@ namespace Pipeline.EndToEnd.Kafka;
 /// <summary>kafkajs, unmodified and in its own process, with the endpoint's connection string.</summary>
 public class KafkaJsTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Group_ThatIsJoinedAndLeft_GetsEveryMessageInTheOrderOfItsKey()
     {
         const int Count = 1000;

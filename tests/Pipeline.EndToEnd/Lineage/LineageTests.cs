@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Streams;

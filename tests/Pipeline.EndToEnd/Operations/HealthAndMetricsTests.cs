@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Fixtures;
@@ -28,7 +27,7 @@ public sealed class HealthAndMetricsTests
         Assert.Equal(HttpStatusCode.Unauthorized, (await anonymous.GetAsync("api/metrics")).StatusCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Prometheus_WithTheReadersKey_ScrapesJobsTasksAndStreams()
     {
         var program = Environment.GetEnvironmentVariable("PIPELINE_TEST_PROMETHEUS");
@@ -64,7 +63,7 @@ public sealed class HealthAndMetricsTests
             $"api/v1/query?query={Uri.EscapeDataString(query)}"))!["data"]!["result"]!.AsArray().SingleOrDefault()?["value"]![1];
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task AlertRules_FireForEachFault_AndNotForAHealthyApp()
     {
         var program = Environment.GetEnvironmentVariable("PIPELINE_TEST_PROMTOOL");

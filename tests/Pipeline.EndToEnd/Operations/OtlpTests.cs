@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text;
 using Google.Protobuf;
 using Pipeline.EndToEnd.Cluster;
@@ -18,7 +17,7 @@ public sealed class OtlpTests
 
     private readonly ConcurrentQueue<(string Path, ByteString Body)> _exports = new();
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Job_SubmittedToOneMemberAndRunByAnother_IsOneTraceAndOneLog()
     {

@@ -13,10 +13,10 @@ public sealed class IgnoredCaseTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task PartitionedWrites_OfValuesInThreeCases_KeepEachValuesRows()
     {
-        Skip.IfNot(Environment.IsPrivilegedProcess && File.Exists("/dev/fuse"), "Mounting needs root and Linux's FUSE.");
+        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists("/dev/fuse"), "Mounting needs root and Linux's FUSE.");
         Requires.That(File.Exists("/usr/bin/lowntfs-3g") || File.Exists("/bin/lowntfs-3g"), "This test needs Debian's ntfs-3g.");
         await ShellAsync("mkdir scratch && truncate -s 300M disk && mkntfs -FQq disk && lowntfs-3g -o ignore_case disk scratch >log 2>&1");
         try

@@ -14,7 +14,7 @@ public sealed class WindowsManualTests(Packages packages, Wine wine) : IClassFix
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(15);
 
     // The grid's sample is missing because it signs its work with ECDSA, for which Wine has no keys.
-    [SkippableTheory]
+    [Theory]
     [InlineData("samples/batch/flights-by-month.json")]
     [InlineData("samples/trading/vwap.json")]
     [InlineData("samples/digits/digits.json")]
@@ -32,14 +32,14 @@ public sealed class WindowsManualTests(Packages packages, Wine wine) : IClassFix
         Assert.NotEmpty(outcome.Expect(0).Out);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Tutorial_PrintsWhatThePageShows()
     {
         await using var newcomer = await PrepareAsync();
         await TutorialTests.FollowAsync(newcomer);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task TestsOfStorageCommandsAndPlatforms_Pass()
     {
         _ = wine.Launcher;

@@ -15,7 +15,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task FirstJobOfTheReadme_GivesTheRowsOfLinux()
     {
         string[] job = ["run", Path.Combine(Repository.Root, "samples", "batch", "flights-by-month.json"), "--output", "csv"];
@@ -25,7 +25,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         Assert.Equal((await PipelineCommand.RunAsync(_folder.Path, [.. job, "--root", "linux"])).Expect(0).Out, onWindows);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task CsvMergeAndSchedule_InAFolderWithBrackets_WorkAndReadTheSameOnLinux()
     {
         var folder = Directory.CreateDirectory(_folder["reports [2024]"]).FullName;
@@ -49,7 +49,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         Assert.Equal($"rows\n{Expected}\n{Expected}\n", onLinux.Expect(0).Out);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_AnArray_ReturnsEachTasksFile()
     {
         string[] program = ["cmd", "/c", @"echo t{task}> out\{task}.txt"];
@@ -59,7 +59,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         Assert.Equal(["t0", "t1"], Directory.GetFiles(_folder["out"]).Select(file => File.ReadAllText(file).Trim()).Order());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Try_AModule_IsPausedAndResumed_AndItsTrapIsCaught()
     {
         Directory.CreateDirectory(_folder["data", "m"]);
@@ -78,7 +78,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         Assert.Contains("The module trapped: memory out of bounds.", (await trial.EndAsync()).Expect(4).Out, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Exec_AGang_IsRejectedBeforeTheFolderIsSent()
     {
@@ -91,7 +91,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         Assert.DoesNotContain("Sent", error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task StoreOfLinux_CopiedByWindows_ReadsTheSameAndTakesWrites()
     {

@@ -19,7 +19,7 @@ public sealed class Wine : IDisposable
     {
         get
         {
-            Skip.IfNot(OperatingSystem.IsLinux(), "Wine stands in for Windows on Linux.");
+            Assert.SkipUnless(OperatingSystem.IsLinux(), "Wine stands in for Windows on Linux.");
             Requires.That(File.Exists(Script), $"This test needs the folder of .ci/install-wine in {Variable}.");
             _ = _session.Value;
             return Script;

@@ -5,7 +5,7 @@ using Pipeline.Tests.Postgres;
 namespace Pipeline.EndToEnd.PostgresDialect;
 
 /// <summary>An app and a database of a real PostgreSQL, both with the tables of <c>tables.sql</c>.</summary>
-public sealed class DialectSite : IAsyncLifetime, IDisposable
+public sealed class DialectSite : IAsyncLifetime
 {
     private const string Defaults = "set DateStyle = 'ISO, MDY'; set IntervalStyle = postgres; set bytea_output = hex; set jit = off; "
         + "set extra_float_digits = 1; set time zone 'UTC'";
@@ -15,7 +15,7 @@ public sealed class DialectSite : IAsyncLifetime, IDisposable
 
     public GatewaySite Gateway { get; } = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Gateway.InitializeAsync();
         await using var connection = await OpenPipelineAsync();
@@ -36,9 +36,11 @@ public sealed class DialectSite : IAsyncLifetime, IDisposable
         return connection;
     }
 
-    public Task DisposeAsync() => Gateway.DisposeAsync();
-
-    public void Dispose() => _database.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await Gateway.DisposeAsync();
+        _database.Dispose();
+    }
 }
 
 /// <summary>The tests that share a <see cref="DialectSite"/>.</summary>

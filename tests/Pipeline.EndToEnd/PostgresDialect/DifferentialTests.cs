@@ -1,11 +1,9 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Npgsql;
 using Pipeline.EndToEnd.Gateway;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Sql.Postgres;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.PostgresDialect;
 
@@ -17,7 +15,7 @@ public sealed class DifferentialTests(DialectSite site, ITestOutputHelper output
 
     private readonly int _seed = TestTier.Seed(1);
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("America/New_York")]
     [LongData("UTC")]
     [LongData("Europe/Berlin")]
@@ -42,7 +40,7 @@ public sealed class DifferentialTests(DialectSite site, ITestOutputHelper output
         Assert.True(differential.Invalid < differential.Equal / 10, summary);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Statements_AndAViewOfThem_LeavePostgresRows()
     {
         await using var postgres = await site.OpenPostgresAsync();
@@ -68,7 +66,7 @@ public sealed class DifferentialTests(DialectSite site, ITestOutputHelper output
         await AssertEqualAsync(postgres, inDuckDbAndUtc, "select * from days order by half");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task TranslatedQuery_InSeveralTasks_EqualsPostgres()
     {
         const string Query = """
@@ -95,7 +93,7 @@ public sealed class DifferentialTests(DialectSite site, ITestOutputHelper output
             result.Rows.Select(row => row.EnumerateArray().Select(v => v.ValueKind == JsonValueKind.Null ? null : v.ToString()).ToArray()));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("select k from t where k = @a and s like @b and d between @c and @d and n > @e limit @f offset @g")]
     [InlineData("select @a, @b::int, b + @c, coalesce(f, @d), case when @e then tz else @f end, lower(@g), ts + @h from t")]
     [InlineData("select date_trunc(@a, tz), round(n, @b), substr(s, @c), to_char(d, @d) from t where i = any (@e) and w in (@f, @g)")]
@@ -118,7 +116,7 @@ public sealed class DifferentialTests(DialectSite site, ITestOutputHelper output
         }
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("select i / 2 from t order by k", "quotient")]
     [InlineData("select k from t where s ~ 'Field'", "operator ~")]
     [InlineData(@"select k from t where s like '%\_%'", "backslash")]
@@ -147,7 +145,7 @@ public sealed class DifferentialTests(DialectSite site, ITestOutputHelper output
         else Assert.Contains(warnings, warning => warning.Contains(cause, StringComparison.Ordinal));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Function_ThatBothEnginesHave_IsTranslatedOrRefused()
     {
         await using var postgres = await site.OpenPostgresAsync();

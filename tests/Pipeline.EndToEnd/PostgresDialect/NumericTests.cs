@@ -1,6 +1,5 @@
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Gateway;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.PostgresDialect;
 
@@ -8,7 +7,7 @@ namespace Pipeline.EndToEnd.PostgresDialect;
 [Collection(DialectTests.Name)]
 public sealed class NumericTests(DialectSite site, ITestOutputHelper output)
 {
-    [SkippableTheory]
+    [Theory]
     [InlineData(2, 0, 2)]
     [InlineData(16, 16, 16)]
     [LongData(0, 4, 4)]
@@ -68,7 +67,7 @@ public sealed class NumericTests(DialectSite site, ITestOutputHelper output)
         Assert.Equal("3.3750 1.0001", await pipeline.TextAsync("select string_agg(round(r, 4)::text, ' ' order by id) from rates"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task ToNumber_AtRandom_EqualsPostgresOrIsRejected()
     {
         await using var postgres = await site.OpenPostgresAsync();
@@ -89,7 +88,7 @@ public sealed class NumericTests(DialectSite site, ITestOutputHelper output)
         string Any(params string[] choices) => choices[random.Next(choices.Length)];
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("to_number('12', '99'), to_number('-1,234.56', '999G999D99'), to_number('$123,456', '$999,999'), to_number(null, '9')")]
     [InlineData("case when s <> 'none' then (select max(x) from unnest(string_to_array(s, ',')::int[]) x) end")]
     [InlineData("case i when 0 then -1 else (select sum(g / i) from generate_series(1, 9) g) end")]

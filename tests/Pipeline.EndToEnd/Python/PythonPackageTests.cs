@@ -20,7 +20,7 @@ public sealed class PythonPackageTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task Package_InstalledFromItsFolder_PassesItsTests()
     {
         await InstallAsync(s_package);
@@ -28,7 +28,7 @@ public sealed class PythonPackageTests : IDisposable
         await TestAsync(TestTier.IsLong ? "" : "not long");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Package_InstalledFromAWheel_WorksOnAClusterOverBlobs()
     {
@@ -41,7 +41,7 @@ public sealed class PythonPackageTests : IDisposable
         await TestAsync("cluster");
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("ruff check --no-cache --config")]
     [LongData("mypy --config-file")]
     public Task Sources_PassTheLinterAndTheTypeChecker(string tool) => RunAsync(

@@ -16,7 +16,7 @@ public sealed class ReleasedStoreTests : IAsyncLifetime
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-released-");
     private ServedApp _app = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // Not .NET's own reader: the store compares times of files to a fraction of a second.
         using var unpack = Process.Start("tar", ["-xzf", Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Released", "store-1.0.0.tar.gz"), "-C", _folder.FullName]);
@@ -25,7 +25,7 @@ public sealed class ReleasedStoreTests : IAsyncLifetime
         _app = await ServedApp.StartAsync(_folder.FullName);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _app.DisposeAsync();
         _folder.Delete(recursive: true);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Training;

@@ -18,7 +18,7 @@ public sealed class RetailDeliveryTests : IDisposable
 
     public void Dispose() => _sample.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task Workbook_AfterMishapsAndTheirRemedies_HasTheTotalsOfDuckDb()
     {
         var programs = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator).Select(path => Path.Combine(path, "soffice"));

@@ -6,7 +6,7 @@ using Pipeline.EndToEnd.Cli;
 namespace Pipeline.EndToEnd.Samples;
 
 /// <summary>The market of samples/trading, run from the command line as its README says, and held to what a search or a batch query finds.</summary>
-public sealed class TradingTests : IAsyncLifetime, IDisposable
+public sealed class TradingTests : IAsyncLifetime
 {
     private const string Start = "2026-01-31T09:30:07Z";
     private const int Rate = 2_000;
@@ -14,11 +14,13 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
     private readonly SampleFolder _sample = new();
     private ServedApp _app = null!;
 
-    public async Task InitializeAsync() => _app = await ServedApp.StartAsync(_sample.Folder.Path);
+    public async ValueTask InitializeAsync() => _app = await ServedApp.StartAsync(_sample.Folder.Path);
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose() => _sample.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _sample.Dispose();
+    }
 
     [Theory]
     [InlineData(false)]
@@ -46,7 +48,7 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
             """, "select symbol, window_start, window_end, open, high, low, close, volume from read_parquet({0}) where window_end < timestamp '2026-01-31 09:40'");
         var movers = _sample.Duck.Rows($"select symbol from (select symbol, 100 * (arg_max(price, id) / arg_min(price, id) - 1) as percent from {ticks} group by symbol, {Window} having count(*) > 1) where abs(round(percent, 2)) > 1");
         var alerts = await Poll.UntilAsync(
-            async () => JsonDocument.Parse((await _sample.RunAsync("stream", "alerts", "movers", "--top", "1000", "-o", "json")).Out).RootElement.GetProperty("alerts").EnumerateArray().Count(a => a.GetProperty("windowEnd").GetDateTimeOffset().Minute < 40), n => n >= movers.Count);
+            async () => JsonElement.Parse((await _sample.RunAsync("stream", "alerts", "movers", "--top", "1000", "-o", "json")).Out).GetProperty("alerts").EnumerateArray().Count(a => a.GetProperty("windowEnd").GetDateTimeOffset().Minute < 40), n => n >= movers.Count);
         Assert.Equal(movers.Count, alerts);
     }
 

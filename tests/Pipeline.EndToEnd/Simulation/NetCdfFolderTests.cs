@@ -54,7 +54,7 @@ public sealed class NetCdfFolderTests : IDisposable
 
     public void Dispose() => _sample.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task Aggregates_OverRandomCollections_EqualThoseOfXarray()
     {
         await PythonScript.RunAsync("Simulation/folders.py", Folder, $"{TestTier.Seed(1)}", $"{TestTier.Count(gate: 16, inLongRun: 150)}");
@@ -74,7 +74,7 @@ public sealed class NetCdfFolderTests : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task AwkwardFiles_GiveTheRightValues_OrTheReason()
     {
         await PythonScript.RunAsync("Simulation/folders.py", Folder);
@@ -100,7 +100,7 @@ public sealed class NetCdfFolderTests : IDisposable
             string.Join(' ', (await AskAsync(app, sql)).GetProperty("warnings").EnumerateArray());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task LocalFolder_WithALongPath_IsCombined_AndFollowsItsFiles()
     {
         await PythonScript.RunAsync("Simulation/folders.py", Folder);

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Samples;
@@ -14,7 +13,7 @@ public sealed class NetCdfTableTests : IDisposable
 
     private string Folder => _sample.Folder.Path;
 
-    [SkippableFact]
+    [Fact]
     public async Task Tables_OfRandomTimesPackingAndFillValues_EqualWhatXarrayReads()
     {
         await PythonScript.RunAsync(
@@ -30,7 +29,7 @@ public sealed class NetCdfTableTests : IDisposable
         await PythonScript.RunAsync("Simulation/tables.py", "check", Folder);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Files_BehindAConnection_AreReadBySlab_AndSkippedByTheirCoordinates()
     {
         const string OneDay = "select count(*), min(t)::int from 'lake:*.nc' where time = '2021-01-03'";
@@ -52,7 +51,7 @@ public sealed class NetCdfTableTests : IDisposable
             $$"""{ "kind": "batch", "name": "cells", "query": "{{query}}", "options": { "taskSize": "8MB" } }""";
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Variables_InFilesOfTheirOwn_MeetSlabBySlab_InSeveralTasks()
     {
         const string Job = """
@@ -69,7 +68,7 @@ public sealed class NetCdfTableTests : IDisposable
         Assert.Equal("[1600000,1600000]", (await app.RunAsync(Job)).Rows[0].ToString());
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("", "flagged", 4_800_000)]
     [LongData("with (duplicates = 'reject')", "not loaded", 3_200_000)]
     public async Task CopyInto_OfAMovedFile_CountsItOnce_AndReportsACopy(string options, string stateOfCopy, long rows)
@@ -106,7 +105,7 @@ public sealed class NetCdfTableTests : IDisposable
         Assert.Contains(words, outcome.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task ClimateSample_FromGeopotentialThroughAnEnsemble_HasTheMeanAndSpreadOfXarray()
     {

@@ -11,7 +11,7 @@ public sealed class SimulationFileTests(OneApp one) : IClassFixture<OneApp>, IDi
     private readonly RunningApp _app = one.App;
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-fields-");
 
-    [SkippableFact]
+    [Fact]
     public async Task Fields_AsXarrayAndNumPySaveThem_GiveNetCdfThatXarrayOpens()
     {
         await PythonAsync("write");
@@ -39,7 +39,7 @@ public sealed class SimulationFileTests(OneApp one) : IClassFixture<OneApp>, IDi
         await AssertRefusedAsync("""{ "file": "fields/levels.nc", "indices": { "level": -1 } }""", "a whole number, from 0.");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Fields_WithRandomConventionsAndDimensions_EqualWhatTheNetCdf4LibraryReads()
     {
         await PythonAsync("conventions");

@@ -9,13 +9,13 @@ namespace Pipeline.EndToEnd.Simulation;
 
 /// <summary>Simulations on members of the real executable.</summary>
 [Trait("Tier", "Long")]
-public sealed class SimulationMemberTests : IAsyncLifetime, IDisposable
+public sealed class SimulationMemberTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
     private readonly List<MemberProcess> _members = [];
     private AzuriteAccount _account = null!;
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_WhileRedisRestarts_RollsBack_AndHasTheSameResult()
     {
         Requires.That(RedisServer.Program is not null, RedisServer.Missing);
@@ -68,15 +68,14 @@ public sealed class SimulationMemberTests : IAsyncLifetime, IDisposable
             """;
     }
 
-    public async Task InitializeAsync() => _account = await AzuriteAccount.StartAsync(NodeTools.Folder, default);
+    public async ValueTask InitializeAsync() => _account = await AzuriteAccount.StartAsync(NodeTools.Folder, default);
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var member in _members) await member.DisposeAsync();
         await _account.DisposeAsync();
+        _folder.Dispose();
     }
-
-    public void Dispose() => _folder.Dispose();
 
     private static async Task<JobOutput> CompleteAsync(PipelineClient client, string id)
     {

@@ -14,7 +14,7 @@ public sealed class SimulationOverBlobsTests(AzuriteFixture azurite) : IClassFix
           "outputs": { "every": 1 } }
         """;
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_OfAnUploadedMatrixOverBlobs_ComesToWhatItDoesOverADirectory()
     {
         var blobs = (await azurite.GetAsync()).ConnectionString;

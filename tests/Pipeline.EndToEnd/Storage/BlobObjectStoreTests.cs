@@ -21,15 +21,15 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
 
     protected override IObjectStore OtherStore() => Connect(_connectionString);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _connectionString = (await fixture.GetAsync()).ConnectionString;
         _store = Connect(_connectionString);
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    [SkippableFact]
+    [Fact]
     public async Task Copy_IsMadeByTheService()
     {
         await WriteAsync("a b/c", "x");
@@ -40,7 +40,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
         await Assert.ThrowsAsync<ObjectNotFoundException>(() => Store.CopyAsync(Container, "missing", "e", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task LocalPath_OfABlob_IsNone()
     {
         await WriteAsync("a", "x");
@@ -48,7 +48,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
         Assert.Null(Store.LocalPath(Container, "a"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Quick")]
     public async Task Write_ContainerDeletedSinceTheLastWrite_MakesItAgain()
     {
@@ -59,7 +59,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
         Assert.Equal("y", await ReadAsync("a"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Write_WithAContainersSas_NeedsNoRightToCreateIt(bool canSeek)
@@ -77,7 +77,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
         Stream Content() => canSeek ? Bytes("x") : new CountingStream(Bytes("x"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(100)]
     [InlineData(20_000_000)]
     [Trait("Tier", "Quick")]
@@ -101,7 +101,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
         await Assert.ThrowsAsync<ConditionFailedException>(() => store.WriteAsync(Container, "a", Bytes("z"), WriteCondition.IfMatch(first.ETag), s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Quick")]
     public async Task EveryMethod_WrongKey_SaysThatAccessWasDenied()
     {

@@ -11,7 +11,6 @@ using Pipeline.Gateway;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Storage;
 
@@ -22,7 +21,7 @@ public sealed class ConnectedApp : IAsyncLifetime
 
     public RunningApp App { get; private set; } = null!;
 
-    public async Task InitializeAsync() => App = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
+    public async ValueTask InitializeAsync() => App = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
     {
         ["PipelineRegion"] = "westeurope",
         ["PipelineConnections:lake:directory"] = Folder.Path,
@@ -30,7 +29,7 @@ public sealed class ConnectedApp : IAsyncLifetime
         ["PipelineConnections:shelf:directory"] = Folder.Path,
     });
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await App.DisposeAsync();
         Folder.Dispose();

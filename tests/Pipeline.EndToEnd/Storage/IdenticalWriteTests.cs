@@ -17,7 +17,7 @@ public sealed class IdenticalWriteTests(AzuriteFixture fixture) : IClassFixture<
 
     private string Sha256 => Convert.ToHexStringLower(SHA256.HashData(_content));
 
-    [SkippableFact]
+    [Fact]
     public async Task SharedFile_OfTwoGridJobs_IsPublishedByBoth()
     {
         var store = await ConnectAsync();
@@ -33,7 +33,7 @@ public sealed class IdenticalWriteTests(AzuriteFixture fixture) : IClassFixture<
         Assert.Equal(_content, await store.ReadAllAsync(GridFiles.Container, GridFiles.Shared(Sha256), default));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Part_OfTwoUploads_IsAcceptedFromBoth()
     {
         await RaceAsync(writer =>

@@ -11,7 +11,7 @@ public sealed class S3Tests
 {
     private const string Rows = "select range as id, md5(range::varchar) as text, range % 2 as part from range(200000)";
 
-    [SkippableFact]
+    [Fact]
     public async Task Bucket_InSeaweedFs_IsReadAndWritten()
     {
         await using var s3 = await SeaweedFs.StartAsync();

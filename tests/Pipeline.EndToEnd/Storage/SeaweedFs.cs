@@ -52,7 +52,7 @@ internal sealed class SeaweedFs : IAsyncDisposable
                 $"-filer.localSocket={store._folder["filer.sock"]}", $"-s3.localSocket={store._folder["s3.sock"]}",
                 .. services.SelectMany((name, i) => new[] { $"-{name}={ports[2 * i]}", $"-{name}.grpc={ports[(2 * i) + 1]}" }),
             ]);
-            await Poll.UntilAsync(() => Record.ExceptionAsync(store.PrepareAsync), error => error is null);
+            await Poll.UntilAsync(() => Record.ExceptionAsync(store.PrepareAsync).AsTask(), error => error is null);
             return store;
         }
         catch

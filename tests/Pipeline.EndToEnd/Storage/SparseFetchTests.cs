@@ -4,12 +4,11 @@ using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Storage;
 
 /// <summary>A task on Blob storage downloads what its query reads, and no more. The bytes are counted at the HTTP client.</summary>
-public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteFixture>, IAsyncLifetime, IDisposable
+public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteFixture>, IAsyncLifetime
 {
     private const int Columns = 60;
 
@@ -24,7 +23,7 @@ public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper o
 
     private string Local => _folder["wide.parquet"];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var options = new BlobClientOptions();
         options.AddPolicy(_count, HttpPipelinePosition.PerRetry);
@@ -33,16 +32,15 @@ public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper o
         _catalog = new DatasetCatalog(_store, new DatasetListing(_store), _footers);
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose()
+    public ValueTask DisposeAsync()
     {
         _footers?.Dispose();
         _duck.Dispose();
         _folder.Dispose();
+        return ValueTask.CompletedTask;
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Query_OfTwoColumnsOfAWideBlob_DownloadsNotTheRest()
     {
         var dataset = await UploadAsync("wide", rows: 40_960);
@@ -63,7 +61,7 @@ public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper o
         Assert.Equal(_duck.Rows($"SELECT sum(c7)::DOUBLE, max(c41) FROM '{Local}'"), await AskAsync(slice, "SELECT sum(c7)::DOUBLE, max(c41) FROM t", "c7", "c41"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Query_OfOneRowGroup_DownloadsNotTheOthers()
     {
         var dataset = await UploadAsync("groups", rows: 40_960, rowGroup: 4096);
@@ -82,7 +80,7 @@ public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper o
             await AskAsync(slice, "SELECT count(*), sum(c1)::DOUBLE FROM t", "c0", "c1", "c2"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Open_Dataset_ReadsTheEndsOfItsFilesOnly()
     {
         await UploadAsync("ends", rows: 40_960);
@@ -95,7 +93,7 @@ public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper o
         Assert.True(_count.Bytes < dataset.Files.Single().Object.Length / 10, $"{_count.Bytes} bytes");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Fetch_BlobReplacedSincePlanning_SaysThatItChanged()
     {
         var dataset = await UploadAsync("changing", rows: 4096);

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Fixtures;
@@ -44,7 +43,7 @@ public sealed class CompactionTests : IDisposable
         Assert.Equal(2, Directory.GetFiles(Path.Combine(app.Root, "store", "datasets", "bars"), "*.parquet", SearchOption.AllDirectories).Count(f => !f.Contains("_delta_log", StringComparison.Ordinal)));
     }
 
-    [SkippableTheory]
+    [Theory]
     [LongData("BeginCompaction", false)]
     [LongData("WriteCompacted", false)]
     [LongData("SwitchCompaction", false)]

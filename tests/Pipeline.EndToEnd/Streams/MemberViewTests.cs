@@ -12,7 +12,7 @@ public sealed class MemberViewTests
 
     private static readonly string[] s_triggers = ["StreamHub1", "StreamHub2", "StreamHub3", "StreamHub4", "StreamShuffle"];
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(true, true)]
@@ -33,7 +33,7 @@ public sealed class MemberViewTests
         await ExpectAsync(cluster, "from silent where minute(last_seen) < 50", "select 3, max(time) from sent where sensor = 3");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Desk_WithAKillWhileEventsFlow_EqualsItsBatchQueries()
     {
         await using var cluster = await StartAsync(scalesOut: true);

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Pipeline.EndToEnd.Fixtures;
@@ -85,7 +84,7 @@ public sealed class SinkTests
     private static Task SentAsync(RunningApp app) =>
         Poll.UntilAsync(() => TradeStream.StateAsync(app.Http, "bars"), state => state.Partitions.All(p => p.Pending == 0));
 
-    private static IEnumerable<string> Rows(Receiver.Call call) => JsonDocument.Parse(call.Body).RootElement.GetProperty("rows").EnumerateArray().Select(RowOf);
+    private static IEnumerable<string> Rows(Receiver.Call call) => JsonElement.Parse(call.Body).GetProperty("rows").EnumerateArray().Select(RowOf);
 
     private static string RowOf(JsonElement row) => $"[{string.Join(',', row.EnumerateObject().Select(p => p.Value.GetRawText()))}]";
 }

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.Streams;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Streams;
 
@@ -22,7 +21,7 @@ public sealed class StreamCrashTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public Task Streams_HostKilledAgainAndAgain_GiveWhatABatchQueryGives() => CrashAsync(blobs: false);
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public Task Streams_HostKilledOverBlobs_GiveWhatABatchQueryGives() => CrashAsync(blobs: true);
 

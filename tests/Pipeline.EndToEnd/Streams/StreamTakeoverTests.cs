@@ -2,7 +2,6 @@ using System.Text.Json;
 using Pipeline.Embedded.EventHubs;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.Streams;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Streams;
 
@@ -20,7 +19,7 @@ public sealed class StreamTakeoverTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Streams_OneOfTwoHostsKilledWithWindowsOpen_GiveWhatABatchQueryGives()
     {

@@ -7,7 +7,7 @@ namespace Pipeline.EndToEnd.Training;
 /// <summary>Decoding of each format, transparency, turning, resizing and cropping, beside Pillow.</summary>
 public sealed class PhotoPropertyTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Pixels_OfRandomPhotosInEachOrientation_AreWithinOneOfPillows()
     {
         using var folder = new TemporaryFolder();

@@ -12,7 +12,7 @@ public sealed class TorchVisionTests : IDisposable
 
     public void Dispose() => _sample.Dispose();
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("resnet18")]
     [InlineData("resnet34")]
     [InlineData("resnet50")]

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Pipeline.EndToEnd.Fixtures;
@@ -16,14 +15,14 @@ public sealed class TrainingJobTests : IAsyncLifetime
 
     private RunningApp App => _app!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         using var data = new TestData();
         _app = await RunningApp.StartAsync();
         await App.UploadAsync("shapes", "part-0.parquet", data.Parquet(Shapes.Rows, rowGroup: 2_048));
     }
 
-    public async Task DisposeAsync() => await App.DisposeAsync();
+    public async ValueTask DisposeAsync() => await App.DisposeAsync();
 
     [Fact]
     [Trait("Tier", "Quick")]

@@ -9,7 +9,7 @@ public sealed class TrainingOverBlobsTests(AzuriteFixture azurite) : IClassFixtu
 {
     private const string Weights = "shapes/1/model.safetensors";
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Run_OverBlobs_HasTheWeightsOfARunOverADirectory()
     {

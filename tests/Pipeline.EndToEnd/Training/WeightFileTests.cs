@@ -8,7 +8,7 @@ namespace Pipeline.EndToEnd.Training;
 /// <summary>Files of weights, as PyTorch and Hugging Face save them.</summary>
 public sealed class WeightFileTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Checkpoints_OfPyTorch_GiveItsValues_AndRunNothing()
     {
         using var folder = new TemporaryFolder();

@@ -19,11 +19,11 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
 
     private IObjectStore Store => App.Services.GetRequiredService<IObjectStore>();
 
-    public async Task InitializeAsync() => _app = await sales.GetAsync();
+    public async ValueTask InitializeAsync() => _app = await sales.GetAsync();
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    [SkippableFact]
+    [Fact]
     public async Task Inbox_ValidSpec_BecomesAJob()
     {
         await UploadAsync("inbox/count.json", CountSales);
@@ -34,7 +34,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         Assert.Equal("[60000]", Assert.Single((await App.ResultAsync(receipt.JobId!)).Rows).GetRawText());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Inbox_FaultySpec_IsAnsweredAndKept()
     {
         await UploadAsync("inbox/faulty.json", """{ "kind": "batch", "name": "x" }""");
@@ -46,7 +46,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         Assert.NotNull(await Store.FindAsync("jobs", "inbox/faulty.json", default));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Inbox_SpecOfTenMegabytes_IsAnsweredByItsSize()
     {
         await UploadAsync("inbox/huge.json", new string(' ', 10 << 20));
@@ -56,7 +56,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("the limit is", Assert.Single(receipt.Errors).Detail, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Subscription_UploadClosedByItsMarker_StartsOneJobForTheSameData()
     {
         await UploadAsync("subscriptions/arrivals.json", """{ "kind": "batch", "name": "arrivals", "tables": { "a": "arrivals" }, "query": "select count(*) as n from a" }""");
@@ -80,7 +80,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Dataset_TextThatIsCopiedIntoItsFolder_BecomesRowsAndStays()
     {
         await CopyAsync("people/day=1/people.csv", "id;name;born\n007;Ada;10.12.1815\n008;Bob;24.01.1990\n");
@@ -97,7 +97,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("'01/02/2026' could be day first or month first", job.Error!.Message, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Txt_BecomesRows_IfCopiedAndDelimitedOrUploadedWithAnOption()
     {
         await App.UploadAsync("factory", "raw.txt", "id,name\n1,raw\n"u8.ToArray());
@@ -111,7 +111,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         Assert.Equal(["""[2,"uploaded"]""", """[3,"copied"]"""], rows.Order());
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("sales#eu")]
     [InlineData("Umsätze")]
     [InlineData("a-name-of-one-hundred-and-twenty-letters-a-name-of-one-hundred-and-twenty-letters-a-name-of-one-hundred-and-twenty-lette")]
@@ -128,7 +128,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         Assert.Equal("[7]", (await App.ResultAsync(job.Id)).Rows.Single().GetRawText());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Subscription_ThatWouldStartItself_IsRefused()
     {
         await UploadAsync("subscriptions/loop.json", """{ "kind": "batch", "name": "loop", "tables": { "l": "loop" }, "query": "select * from l", "output": { "dataset": "loop", "mode": "append" } }""");

@@ -24,7 +24,7 @@ public sealed class OfficialWorker : IAsyncLifetime
     internal LogLines Log { get; } = new();
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // As new deployments have it.
         _app = await RunningApp.StartAsync(settings: new Dictionary<string, string?> { ["PipelineSignIn"] = "app" }, worker: Folder, logging: logging => logging.AddProvider(Log));
@@ -32,7 +32,7 @@ public sealed class OfficialWorker : IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_app is not null) await _app.DisposeAsync();
         if (_embedded is not null) await _embedded.DisposeAsync();

@@ -10,7 +10,7 @@ namespace Pipeline.EndToEnd.Worker;
 /// <summary>The official worker over Azure Blob storage: what is uploaded there sets its functions off.</summary>
 public sealed class WorkerBlobTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
-    [SkippableFact]
+    [Fact]
     public async Task UploadedSpec_BecomesAJob()
     {
         await using var app = await RunningApp.StartAsync((await azurite.GetAsync()).ConnectionString, worker: OfficialWorker.Folder);

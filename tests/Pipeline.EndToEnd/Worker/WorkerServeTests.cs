@@ -11,7 +11,7 @@ public sealed class WorkerServeTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Serve_CtrlC_EndsTheWorkerToo()
     {
         Requires.That(OperatingSystem.IsLinux(), "This test looks for processes below /proc.");
@@ -24,7 +24,7 @@ public sealed class WorkerServeTests : IDisposable
         Assert.False(Directory.Exists(worker));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Serve_Killed_LeavesNoWorkerBehind()
     {
         Requires.That(OperatingSystem.IsLinux(), "This test looks for processes below /proc.");

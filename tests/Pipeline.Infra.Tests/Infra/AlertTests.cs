@@ -8,7 +8,7 @@ namespace Pipeline.Tests.Infra;
 [Trait("Tier", "Full")]
 public partial class AlertTests
 {
-    [SkippableFact]
+    [Fact]
     public void Rules_All_WatchDeployedResourcesAndCannotFailProvisioning()
     {
         var deployment = Deployment.OfScenario("public");
@@ -20,12 +20,12 @@ public partial class AlertTests
             scopes.Distinct().Select(id => Assert.Single(deployment.Resources, one => one.Id == id).Type).Order(StringComparer.Ordinal));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Rules_WithoutStreams_WatchOnlyJobsAndUploads() => Assert.Equal(
         ["failed-jobs", "silent-app", "stuck-orchestrations", "undelivered-uploads"],
         Rules(Deployment.OfScenario("no-streams").Alerts()).Select(rule => rule.Name).Order(StringComparer.Ordinal));
 
-    [SkippableFact]
+    [Fact]
     public void Rule_EveryOne_HasARunbook()
     {
         var runbooks = Repository.Read("functions/docs/operate/runbooks.md").ReplaceLineEndings("\n");
@@ -44,7 +44,7 @@ public partial class AlertTests
         Assert.Equal(rules.Select(rule => rule.Name).Order(StringComparer.Ordinal), sections.Order(StringComparer.Ordinal));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Query_EveryOne_NamesAFigureThatTheAppHas()
     {
         var figures = Figures();
@@ -55,7 +55,7 @@ public partial class AlertTests
         Assert.Equal(figures.Order(StringComparer.Ordinal), queried.Select(query => query.Figure).Distinct().Order(StringComparer.Ordinal));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Operators_WithAnAddress_AreTold()
     {
         Assert.Equal("operators@example.com", Assert.Single(Receivers("private")).GetProperty("emailAddress").GetString());
@@ -65,7 +65,7 @@ public partial class AlertTests
             [.. Deployment.OfScenario(scenario).Alerts().One("Microsoft.Insights/actionGroups").Find("emailReceivers").EnumerateArray()];
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Diagnostics_EveryService_GoToTheWorkspace(string scenario)
     {

@@ -17,13 +17,13 @@ public class AzdParametersTests
     public void Substitute_AnEmptyVariable_CountsAsUnset(string text, string? value, string expected) =>
         Assert.Equal(expected, AzdParameters.Substitute(text, value is null ? [] : new Dictionary<string, string> { ["var"] = value }));
 
-    [SkippableFact]
+    [Fact]
     public void Parameters_MainTemplate_HaveALineEach() => Assert.Equal(
         Deployment.Template.GetProperty("parameters").EnumerateObject().Select(parameter => parameter.Name).Order(StringComparer.Ordinal),
-        System.Text.Json.JsonDocument.Parse(Repository.Read("infra/main.parameters.json")).RootElement.GetProperty("parameters").EnumerateObject()
+        System.Text.Json.JsonElement.Parse(Repository.Read("infra/main.parameters.json")).GetProperty("parameters").EnumerateObject()
             .Select(parameter => parameter.Name).Order(StringComparer.Ordinal));
 
-    [SkippableFact]
+    [Fact]
     public void Parameters_OfAWorkflowWithoutVariables_AreThoseOfANewEnvironment()
     {
         // GitHub gives an empty text for a variable that the repository does not have.

@@ -8,7 +8,7 @@ namespace Pipeline.Tests.Infra;
 /// <summary>azure.yaml against the published list of its fields, and what it names against the repository.</summary>
 public class AzureYamlTests
 {
-    private static readonly JsonElement s_fields = JsonDocument.Parse(Repository.Read("tests/Pipeline.Infra.Tests/Infra/azure-yaml-fields.json")).RootElement;
+    private static readonly JsonElement s_fields = JsonElement.Parse(Repository.Read("tests/Pipeline.Infra.Tests/Infra/azure-yaml-fields.json"));
 
     [Fact]
     public void AzureYaml_OfThisRepository_IsValid() => Assert.Empty(Faults(Repository.Read("azure.yaml")));

@@ -19,7 +19,7 @@ internal static class Bicep
 
         const string Message = "This test needs the Bicep compiler, which has no package for this platform: Azure.Bicep.CommandLine.";
         Assert.False(Environment.GetEnvironmentVariable("CI") == "true", Message);
-        throw new SkipException(Message);
+        Assert.Skip(Message);
     }
 
     /// <summary>Runs the compiler in a folder.</summary>

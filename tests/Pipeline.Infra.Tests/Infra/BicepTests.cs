@@ -6,7 +6,7 @@ namespace Pipeline.Tests.Infra;
 [Trait("Tier", "Full")]
 public class BicepTests
 {
-    [SkippableFact]
+    [Fact]
     public void Lint_EveryFile_HasNothingToSay()
     {
         var (exit, output, complaints) = Bicep.Run(Repository.Root, "lint", "--pattern", "infra/**/*.bicep");
@@ -16,7 +16,7 @@ public class BicepTests
         Assert.Equal(0, exit);
     }
 
-    [SkippableFact]
+    [Fact]
     public void Lint_FileWithAFault_IsHeard()
     {
         var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, $"infra-lint-{Guid.NewGuid():n}"));
@@ -38,7 +38,7 @@ public class BicepTests
         }
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Deployment_EveryScenario_IsForeseenWhole(string scenario) => Assert.Empty(Deployment.OfScenario(scenario).Complaints);
 
@@ -46,7 +46,7 @@ public class BicepTests
     public void Modules_EveryOne_UsesNativeResourcesOnly() => Assert.DoesNotContain(
         Repository.Files(".bicep").Select(Repository.Read), text => text.Contains("'br:", StringComparison.Ordinal) || text.Contains("'br/", StringComparison.Ordinal) || text.Contains("'ts:", StringComparison.Ordinal));
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Names_EveryResource_HasAzdsPrefixesAndTags(string scenario)
     {

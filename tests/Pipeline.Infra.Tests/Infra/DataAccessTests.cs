@@ -20,7 +20,7 @@ public class DataAccessTests
         ("PIPELINE_INPUT_HUBS", "a,b"), ("PIPELINE_OUTPUT_HUBS", "c"), ("PIPELINE_DATA_RETENTION_DAYS", "3"),
             ("AZURE_PRINCIPAL_ID", "deployer"));
 
-    [SkippableFact]
+    [Fact]
     public void Deployer_MaySendEventsAndCopyBlobs_UnlessOthersAreNamed()
     {
         var named = Deployment.Of(new Scenario(
@@ -34,7 +34,7 @@ public class DataAccessTests
         Assert.Empty(RolesOf(named, "deployer").Concat(RolesOf(named, "none")));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Reader_MayReadTheDatasetsOnly()
     {
         var deployment = Deployment.Of(s_lake);
@@ -43,7 +43,7 @@ public class DataAccessTests
     }
 
     // learn.microsoft.com/azure/storage/blobs/storage-feature-support-in-storage-accounts
-    [SkippableFact]
+    [Fact]
     public void HierarchicalNamespace_HasSoftDeleteAndNothingOfVersions()
     {
         var deployment = Deployment.Of(s_lake);
@@ -60,7 +60,7 @@ public class DataAccessTests
         Assert.Contains(deployment.Of("Microsoft.Network/privateDnsZones"), zone => zone.Name == "privatelink.dfs.core.windows.net");
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("sales/part-0.parquet")]
     [InlineData("sales/_SUCCESS")]
     [InlineData("sales/_committed_42")]
@@ -69,7 +69,7 @@ public class DataAccessTests
     [InlineData("sales/a.upload-0123456789ab.parquet")]
     public void Notification_OfAnUpload_PassesTheFilters(string path) => Assert.Equal([1, 1], Deliveries($"datasets/blobs/{path}"));
 
-    [SkippableFact]
+    [Fact]
     public void Notification_OfAFileThatWaitsForACommit_IsDropped()
     {
         const string File = "sales/a.parquet", Id = "0123456789ab";
@@ -84,7 +84,7 @@ public class DataAccessTests
     }
 
     // CreateFile and SftpCreate announce an empty file (learn.microsoft.com/azure/event-grid/event-schema-blob-storage).
-    [SkippableTheory]
+    [Theory]
     [InlineData("CreateFile", 0)]
     [InlineData("SftpCreate", 0)]
     [InlineData("FlushWithClose", 1)]
@@ -94,14 +94,14 @@ public class DataAccessTests
         ["jobs/blobs/inbox/a.json", "datasets/blobs/sales/a.parquet"], blob => Assert.Equal([count, count], Deliveries(blob, api)));
 
     // learn.microsoft.com/azure/event-grid/event-filtering#limitations
-    [SkippableTheory]
+    [Theory]
     [InlineData("public")]
     [InlineData("private")]
     public void Filters_OfASubscription_HaveAtMost25Values(string scenario) => Assert.All(
         Deployment.OfScenario(scenario).Subscriptions(),
         one => Assert.InRange(one.Find("filter.advancedFilters").EnumerateArray().Sum(filter => Values(filter).Count()), 1, 25));
 
-    [SkippableFact]
+    [Fact]
     public async Task Notification_OfWhatAStreamWrites_IsDropped()
     {
         using var bed = new StreamBed();
@@ -118,7 +118,7 @@ public class DataAccessTests
         Assert.All(written, path => Assert.Equal([0, 0], Deliveries($"datasets/blobs/{path}")));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Instance_HasLimitsThatTheAppAccepts()
     {
         var deployment = Deployment.OfScenario("public");

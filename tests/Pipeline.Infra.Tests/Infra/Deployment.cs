@@ -106,7 +106,7 @@ internal sealed partial class Deployment
     {
         var (exit, output, complaints) = Bicep.Run(Path.Combine(Repository.Root, "infra"), "build", file, "--stdout");
         Assert.True(exit == 0, complaints);
-        return JsonDocument.Parse(output).RootElement;
+        return JsonElement.Parse(output);
     }
 
     // Stands in for Azure's answer to the one call that reads the app's settings.

@@ -46,7 +46,7 @@ public sealed class HookTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_AppThatIsReady_HasEventGridCallIt(string script)
     {
@@ -66,7 +66,7 @@ public sealed class HookTests : IDisposable
         Assert.DoesNotContain("WARNING", output, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_AppThatIsNotReadyYet_IsTriedAgain(string script)
     {
@@ -77,7 +77,7 @@ public sealed class HookTests : IDisposable
         Assert.Contains("attempt 2 of 10", output, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_AppThatIsNeverReady_FailsAndSaysWhatToDo(string script)
     {
@@ -88,7 +88,7 @@ public sealed class HookTests : IDisposable
         Assert.Contains("azd hooks run postdeploy", output, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_DeadLettersThatAreRejected_LeaveWorkingSubscriptionsAndAWarning(string script)
     {
@@ -100,7 +100,7 @@ public sealed class HookTests : IDisposable
     }
 
     // Listing keys fails until the host runs (github.com/Azure/Azure-Functions/issues/1657, github.com/Azure/azure-cli/issues/20892).
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_KeysThatAreNotThereYet_AreRetried(string script)
     {
@@ -116,7 +116,7 @@ public sealed class HookTests : IDisposable
         Assert.Empty(Variables(without));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_PrivateNetwork_SubscribesTheHub(string script)
     {
@@ -126,7 +126,7 @@ public sealed class HookTests : IDisposable
         Assert.Contains(" uploadHubId=/hubs/uploads ", Assert.Single(calls), StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("postprovision.sh", 2, "The alert rules are deployed")]
     [InlineData("postprovision.ps1", 2, "The alert rules are deployed")]
     [InlineData("postprovision.sh", 99, "run 'azd hooks run postprovision'")]
@@ -146,7 +146,7 @@ public sealed class HookTests : IDisposable
         Assert.Contains(message, output, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("postprovision.sh", "alerts", "Redis is deployed")]
     [InlineData("postprovision.ps1", "alerts", "Redis is deployed")]
     [InlineData("postprovision.sh", "redis", "If the cache redis-test has failed, delete it")]
@@ -166,7 +166,7 @@ public sealed class HookTests : IDisposable
         Assert.Contains(message, output, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_WithoutItsVariables_NamesTheFirstThatIsMissing(string script)
     {
@@ -177,7 +177,7 @@ public sealed class HookTests : IDisposable
         Assert.Contains("AZURE_EVENT_GRID_TOPIC is not set", output, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_LeastRoleForOtherKeys_MakesTheDefaultKeyAnOperators(string script)
     {
@@ -193,7 +193,7 @@ public sealed class HookTests : IDisposable
         Assert.Single(again);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_NewEnvironment_GetsTheLeastRoleAndAnOldOneIsTold(string script)
     {
@@ -213,7 +213,7 @@ public sealed class HookTests : IDisposable
         Assert.Equal([SignInCheck], none);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_WithoutAzLogin_StopsBeforeAnythingIsChanged(string script)
     {
@@ -224,7 +224,7 @@ public sealed class HookTests : IDisposable
         Assert.Equal([SignInCheck], calls);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_VariablesThatAreSet_DoNotSuppressTheOthers(string script)
     {
@@ -235,7 +235,7 @@ public sealed class HookTests : IDisposable
         Assert.Equal([SignInCheck, "env set PIPELINE_DEFAULT_ROLE reader"], withSignIn);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_RegistrationThatFailed_IsRetriedWhenTheAppExists(string script)
     {
@@ -250,7 +250,7 @@ public sealed class HookTests : IDisposable
         Assert.Equal(s_registered, Variables(later));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_RegistrationThatIsHalfDone_IsFinishedByItsId(string script)
     {
@@ -263,7 +263,7 @@ public sealed class HookTests : IDisposable
         Assert.Equal(["ENTRA_CLIENT_ID earlier", "ENTRA_PENDING false", "ENTRA_UNFINISHED "], Variables(later).TakeLast(3));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_NewObjectsThatAreNotFoundAtFirst_AreWaitedFor(string script)
     {
@@ -276,7 +276,7 @@ public sealed class HookTests : IDisposable
         }
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_RoleThatCannotBeAssigned_IsNotClaimed(string script)
     {
@@ -287,7 +287,7 @@ public sealed class HookTests : IDisposable
         Assert.Contains("ENTRA_CLIENT_ID client-of-test", Variables(calls));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_AzInAnotherTenant_RegistersNothing(string script)
     {
@@ -297,7 +297,7 @@ public sealed class HookTests : IDisposable
         Assert.DoesNotContain(calls, call => call.StartsWith("ad ", StringComparison.Ordinal));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scripts))]
     public void PostDeploy_AppThatIsRegistered_GetsItsAddressBesideThoseThatAreThere(string script)
     {
@@ -309,7 +309,7 @@ public sealed class HookTests : IDisposable
         Assert.Single(without);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("postdeploy", "blob-subscriptions.bicep")]
     [InlineData("postprovision", "alerts.bicep")]
     [InlineData("postprovision", "redis.bicep")]
@@ -348,7 +348,7 @@ public sealed class HookTests : IDisposable
     {
         if (OperatingSystem.IsWindows())
         {
-            throw new SkipException("This test needs a POSIX shell.");
+            throw Xunit.Sdk.SkipException.ForSkip("This test needs a POSIX shell.");
         }
 
         var log = Path.Combine(_folder.FullName, "calls");

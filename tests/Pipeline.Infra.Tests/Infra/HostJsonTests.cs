@@ -21,7 +21,7 @@ public class HostJsonTests
         ["blobs"] = "blobs",
     };
 
-    private static JsonElement Host { get; } = JsonDocument.Parse(Repository.Read("host.json")).RootElement;
+    private static JsonElement Host { get; } = JsonElement.Parse(Repository.Read("host.json"));
 
     private static JsonElement Durable => Host.GetProperty("extensions").GetProperty("durableTask");
 
@@ -109,7 +109,7 @@ public class HostJsonTests
         Assert.Contains(test.Host.Functions, function => function.Name == "SampleMetrics");
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("public", 2048, 1, "384MB")]
     [InlineData("private-scheduler", 4096, 3, "128MB")]
     public void Activities_AtOnce_FollowFromTheMemoryOfAnInstance(string scenario, int memory, int activities, string spill)
@@ -124,7 +124,7 @@ public class HostJsonTests
         Assert.False(Durable.TryGetProperty("maxConcurrentActivityFunctions", out _));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void TaskHub_OfTheScenario_IsWhereTheSettingsLook(string scenario)
     {
@@ -144,7 +144,7 @@ public class HostJsonTests
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public void FlexPlan_AlwaysReadyAndLimits_AreThoseAskedFor()
     {
         var scale = Deployment.OfScenario("scheduler").One("Microsoft.Web/sites").Find("functionAppConfig.scaleAndConcurrency");
@@ -156,12 +156,12 @@ public class HostJsonTests
         Assert.Equal(100, scale.GetProperty("maximumInstanceCount").GetInt32());
         Assert.Equal(1, Deployment.OfScenario("no-streams").One("Microsoft.Web/sites").Find("functionAppConfig.scaleAndConcurrency.maximumInstanceCount").GetInt32());
         Assert.Equal("dotnet-isolated", app.Text("functionAppConfig.runtime.name"));
-        Assert.Equal("10.0", app.Text("functionAppConfig.runtime.version"));
+        Assert.Equal("11.0", app.Text("functionAppConfig.runtime.version"));
         Assert.Equal("UserAssignedIdentity", app.Text("functionAppConfig.deployment.storage.authentication.type"));
         Assert.Equal("FC1", Deployment.OfScenario("scheduler").One("Microsoft.Web/serverfarms").Json.GetProperty("sku").GetProperty("name").GetString());
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("public", false, "Standard_LRS")]
     [InlineData("private-scheduler", true, "Standard_ZRS")]
     public void ZoneRedundancy_PlanAndAccounts_StandAlike(string scenario, bool isRedundant, string sku)

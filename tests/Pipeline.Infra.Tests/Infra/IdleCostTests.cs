@@ -17,7 +17,7 @@ public sealed class IdleCostTests
     private const double MetricAlert = 0.10;
     private const double Logs = 2.30;
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("no-streams", 0, 60, 10)]
     [InlineData("no-streams", 1_000, 400, 10)]
     [InlineData("public", 0, 60, 35)]

@@ -15,7 +15,7 @@ public partial class LocalSettingsTests
     private const string AzuriteOnly = "local.settings.sample.json";
     private const string WithHubs = "samples/local/settings-with-hubs.json";
 
-    private static readonly JsonElement s_emulator = JsonDocument.Parse(Repository.Read("samples/local/eventhubs.json")).RootElement
+    private static readonly JsonElement s_emulator = JsonElement.Parse(Repository.Read("samples/local/eventhubs.json"))
         .GetProperty("UserConfig").GetProperty("NamespaceConfig")[0];
 
     [Theory]
@@ -46,7 +46,7 @@ public partial class LocalSettingsTests
         AppFunction.All.Where(function => function.Trigger is EventHubTriggerAttribute),
         function => Assert.Equal("true", Read(AzuriteOnly)[$"AzureWebJobs.{function.Name}.Disabled"]));
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(AzuriteOnly, "no-streams")]
     [InlineData(WithHubs, "public")]
     public void Sample_SettingsThatAzureHas_AreThereToo(string file, string scenario)
@@ -111,7 +111,7 @@ public partial class LocalSettingsTests
         Assert.Contains(ports, port => port.EndsWith(":5672", StringComparison.Ordinal));
     }
 
-    private static Dictionary<string, string> Read(string file) => JsonDocument.Parse(Repository.Read(file)).RootElement
+    private static Dictionary<string, string> Read(string file) => JsonElement.Parse(Repository.Read(file))
         .GetProperty("Values").EnumerateObject()
         .ToDictionary(value => value.Name, value => value.Value.GetString()!, StringComparer.Ordinal);
 

@@ -7,16 +7,19 @@ using System.Text.Json;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>
-/// The program of this assembly, apart from its tests: runs scripts in PowerShell's own engine, one per line of its input. A script
-/// reads the environment of its process, so that must not be the process of the tests.
+/// Runs scripts in PowerShell's own engine, one per line of its input. A script reads the environment of its process, so that must not be
+/// the process of the tests.
 /// </summary>
 internal static class PowerShellHost
 {
+    public const string Verb = "powershell";
+
     // It ends with its input, which closes when the tests end, however they end.
-    public static void Main()
+    public static int Serve()
     {
         while (Console.ReadLine() is { } line)
             Console.WriteLine(JsonSerializer.Serialize(Run(JsonSerializer.Deserialize<Request>(line)!)));
+        return 0;
     }
 
     private static Response Run(Request request)

@@ -54,7 +54,7 @@ internal static class PowerShellScript
     {
         lock (s_lock)
         {
-            var host = s_host ??= Process.Start(new ProcessStartInfo("dotnet", [typeof(PowerShellHost).Assembly.Location])
+            var host = s_host ??= Process.Start(new ProcessStartInfo("dotnet", [typeof(PowerShellHost).Assembly.Location, PowerShellHost.Verb])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,

@@ -18,7 +18,7 @@ public sealed class PublishTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("public", "")]
     [InlineData("private-scheduler", "second")]
     public async Task HostJson_ThatIsPublished_TellsTheScalerWhatTheSettingsTellTheInstances(string name, string hub)

@@ -4,7 +4,7 @@ namespace Pipeline.Tests.Infra;
 [Trait("Tier", "Full")]
 public sealed class RedisDeploymentTests
 {
-    [SkippableFact]
+    [Fact]
     public void MainTemplate_WithRedis_CreatesNoCache_ButGivesTheAppItsAddress()
     {
         var deployment = Deployment.OfScenario("private-scheduler");
@@ -19,7 +19,7 @@ public sealed class RedisDeploymentTests
             $"{cache.Name}.westeurope.redis.azure.net:{port}", deployment.Settings["PipelineRedisConnection"], StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public void MainTemplate_WithoutRedis_NamesNoCacheToTheHookOrTheApp()
     {
         var deployment = Deployment.OfScenario("public");

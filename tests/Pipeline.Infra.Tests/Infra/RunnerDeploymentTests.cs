@@ -15,12 +15,12 @@ public sealed class RunnerDeploymentTests
 
     private static readonly Scenario s_gpu = new("runners", s_pool, ("PIPELINE_RUNNER_IMAGE", "runner:1"), ("PIPELINE_RUNNER_SIZE", "t4"));
 
-    [SkippableFact]
+    [Fact]
     public void Runners_ByDefault_AreLeftOut() => Assert.DoesNotContain(
         Deployment.OfScenario("public").Resources,
         resource => resource.Type.Split('/')[0] is "Microsoft.App" or "Microsoft.ContainerRegistry");
 
-    [SkippableFact]
+    [Fact]
     public void Pool_WithoutAnImage_GetsARegistryToBuildItIn()
     {
         var deployment = Deployment.Of(new Scenario("runners-without-image", s_pool));
@@ -32,7 +32,7 @@ public sealed class RunnerDeploymentTests
         Assert.Empty(deployment.Of(Job));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Job_ScalesFromZero_ByTheQueueThatTheAppWrites_OnTheChosenGpu()
     {
         var deployment = Deployment.Of(s_gpu);
@@ -52,7 +52,7 @@ public sealed class RunnerDeploymentTests
         string? Text(string name) => rule.GetProperty(name).GetString();
     }
 
-    [SkippableFact]
+    [Fact]
     public void Container_GetsNoIdentity_AndItsScalerReadsOnlyTheQueues()
     {
         var deployment = Deployment.Of(s_gpu);
@@ -72,7 +72,7 @@ public sealed class RunnerDeploymentTests
             roles.Order());
     }
 
-    [SkippableFact]
+    [Fact]
     public void Runners_InAVirtualNetwork_AreRejected()
     {
         Bicep.Require();

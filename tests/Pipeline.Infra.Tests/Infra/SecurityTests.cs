@@ -28,7 +28,7 @@ public partial class SecurityTests
         ["ampls-"] = [("azuremonitor", "privatelink.monitor.azure.com")],
     };
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Services_Always_TakeNoKeysAndNoOldTls(string scenario)
     {
@@ -53,7 +53,7 @@ public partial class SecurityTests
         Assert.Equal(2, deployment.Of("Microsoft.Web/sites/basicPublishingCredentialsPolicies").Count(policy => !policy.Flag("allow")));
     }
 
-    [SkippableFact]
+    [Fact]
     public void SignIn_AppThatIsRegistered_LetsStrangersThroughToTheAppAndTakesOnlyItsOwnTokens()
     {
         var deployment = Deployment.OfScenario("no-streams");
@@ -68,7 +68,7 @@ public partial class SecurityTests
         Assert.DoesNotContain("authsettingsV2", string.Join(' ', Deployment.OfScenario("public").Of("Microsoft.Web/sites/config").Select(config => config.Name)), StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Data_Always_CanBeHadBackForAWhile(string scenario)
     {
@@ -85,7 +85,7 @@ public partial class SecurityTests
         Assert.Contains(deletes.SelectMany(rule => rule.GetProperty("definition").GetProperty("filters").GetProperty("prefixMatch").EnumerateArray()), prefix => prefix.GetString() == "jobs/receipts/");
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("private")]
     [InlineData("private-scheduler")]
     public void VirtualNetwork_EveryService_IsReachedThereAlone(string scenario)
@@ -115,7 +115,7 @@ public partial class SecurityTests
         AssertSubnet(deployment);
     }
 
-    [SkippableFact]
+    [Fact]
     public void Redis_InAVirtualNetwork_IsReachedThereAlone_ByTheAppsIdentity()
     {
         var deployment = Deployment.OfScenario("private-scheduler");
@@ -133,7 +133,7 @@ public partial class SecurityTests
             redis.One("Microsoft.Cache/redisEnterprise/databases/accessPolicyAssignments").Text("user.objectId"), StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Resources_NoneOtherThanKnown_CouldBePublic(string scenario)
     {
@@ -149,7 +149,7 @@ public partial class SecurityTests
         Assert.Empty(deployment.Of("Microsoft.Network/publicIPAddresses"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Roles_OfTheApp_AreThoseThatItsSettingsNeed(string scenario)
     {
@@ -166,7 +166,7 @@ public partial class SecurityTests
             deployment.Of("Microsoft.DurableTask/schedulers/taskHubs").SelectMany(hub => deployment.RolesOn(hub.Id)));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Roles_All_AreBuiltInAndOnOneResource(string scenario)
     {
@@ -188,7 +188,7 @@ public partial class SecurityTests
     // The role is named by learn.microsoft.com/azure/event-grid/add-identity-roles. On the container alone, a subscription fails with
     // "Managed identity does not have authorization to deliver to the deadletter endpoint": see the test on Azure in
     // github.com/boardwalkempress00-oss/invoiceiq-ai-copilot, infra/manual-tests/eventgrid-servicebus-basic/README.md.
-    [SkippableTheory]
+    [Theory]
     [InlineData("public")]
     [InlineData("private")]
     public void DeadLetters_RoleOfEventGrid_IsOnAWholeAccountThatHoldsNothingElse(string scenario)
@@ -213,7 +213,7 @@ public partial class SecurityTests
             Assert.DoesNotContain("deadLetterDestination", subscription.Properties.GetRawText(), StringComparison.Ordinal));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Settings_All_AreNoSecrets(string scenario)
     {
@@ -225,7 +225,7 @@ public partial class SecurityTests
         Assert.DoesNotContain(deployment.Settings, setting => setting.Key is "AzureWebJobsStorage" or "PipelineStorage" or "EventHubsConnection" or "WEBSITE_CONTENTAZUREFILECONNECTIONSTRING");
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Outputs_All_AreNamesAndAddresses(string scenario)
     {
@@ -236,7 +236,7 @@ public partial class SecurityTests
         });
     }
 
-    [SkippableFact]
+    [Fact]
     public void Outputs_OfEveryModule_AskForNoKeys()
     {
         var faults = new List<string>();

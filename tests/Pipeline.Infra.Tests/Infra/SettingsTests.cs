@@ -26,7 +26,7 @@ public partial class SettingsTests
         Assert.All(AppCode.Containers, container => Assert.Matches("^[a-z][a-z0-9-]{2,62}$", container));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("public", "100")]
     [InlineData("private-scheduler", "375")] // Of its 1,000 instances with two cores and three slots, 125 fit the quota.
     public void MaxSlots_AreThoseOfTheInstancesThatFitTheCoreQuota(string scenario, string slots) =>
@@ -42,7 +42,7 @@ public partial class SettingsTests
         Assert.All(AppCode.Asked.Except(others), name => Assert.True(AppCode.IsSetting(name), $"'{name}' is read from the configuration; begin its name with Pipeline, so that the tests of the templates see it."));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Setting_ThatTheCodeReads_IsDeployedOrDocumentedAsOptional(string scenario)
     {
@@ -56,7 +56,7 @@ public partial class SettingsTests
         Assert.True(missing.Count == 0, $"The code reads {string.Join(", ", missing)}: give it a value in infra/modules/function-app.bicep, or describe it in the guide of its part.");
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Container_ThatTheCodeNames_IsInTheAccountWhereTheCodeLooks(string scenario)
     {
@@ -74,7 +74,7 @@ public partial class SettingsTests
     [Fact]
     public void WorkingContainers_All_AreNamedByTheCode() => Assert.Superset(TwoAccountObjectStore.WorkingContainers.ToHashSet(), AppCode.Containers.ToHashSet());
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Function_OnOrOff_HasEverythingThatItsAttributesName(string scenario)
     {
@@ -96,7 +96,7 @@ public partial class SettingsTests
         }
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Hub_ThatAFunctionUses_IsThereWithBothConsumerGroups(string scenario)
     {
@@ -118,7 +118,7 @@ public partial class SettingsTests
         Assert.Equal(scenario == "no-streams", used.Count == 0);
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void SwitchedOff_EveryName_IsAFunctionOfTheApp(string scenario)
     {
@@ -127,7 +127,7 @@ public partial class SettingsTests
         Assert.All(off, name => Assert.Contains(AppFunction.All, function => function.Name == name));
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Uploads_InEveryScenario_ReachTheAppInOneWay(string scenario)
     {
@@ -157,7 +157,7 @@ public partial class SettingsTests
             subjects.Order(StringComparer.Ordinal));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("public", true, true)]
     [InlineData("kafka-only", true, false)]
     [InlineData("no-streams", false, false)]
@@ -173,7 +173,7 @@ public partial class SettingsTests
         Assert.Equal(runsStreams, deployment.Of("Microsoft.EventHub/namespaces").Any());
     }
 
-    [SkippableFact]
+    [Fact]
     public void Streams_WithoutScaleOut_HaveTheirTimerAndNoTrigger()
     {
         var deployment = Deployment.Of(new Scenario("one-instance", ("PIPELINE_STREAM_SCALE_OUT", "false")));
@@ -206,7 +206,7 @@ public partial class SettingsTests
         Assert.All(functions, function => Assert.Equal(ObjectStoreFactory.DataAccount, function.Connection));
     }
 
-    [SkippableFact]
+    [Fact]
     public void FlexPlan_SettingsOfOtherPlans_AreAbsent()
     {
         // This plan refuses them: functionAppConfig says the same.

@@ -20,7 +20,7 @@ public class UpgradeTests
 
     private static readonly string[] s_defaults = ["PipelineStreamBatchInterval", "PipelineUploadConcurrency"];
 
-    [SkippableFact]
+    [Fact]
     public void Settings_ThatAnOperatorAdded_Survive()
     {
         var managed = Deployment.OfScenario("public").Settings.Keys.Except(s_defaults).ToList();
@@ -37,7 +37,7 @@ public class UpgradeTests
         Assert.DoesNotContain("outdated", settings.Values);
     }
 
-    [SkippableTheory]
+    [Theory]
     [LongData("public")]
     [InlineData("private-scheduler")]
     [LongData("scheduler")]
@@ -54,7 +54,7 @@ public class UpgradeTests
         Assert.DoesNotContain("outdated", changed.Settings.Values);
     }
 
-    [SkippableFact]
+    [Fact]
     public void PseudonymKey_ThatIsAReference_IsResolvedByTheAppsIdentityAndRecordedForTheRing()
     {
         var deployment =
@@ -69,7 +69,7 @@ public class UpgradeTests
         Assert.DoesNotContain(PseudonymKeys.ReferenceSetting, Deployment.OfScenario("public").Settings.Keys);
     }
 
-    [SkippableFact]
+    [Fact]
     public void ExistingSettings_AreReadAfterTheAppExists_AndStayOutOfTheDeploymentHistory()
     {
         var module = Resources(Resources(Deployment.Template).GetProperty("app")).GetProperty("settings");
@@ -84,13 +84,13 @@ public class UpgradeTests
             (of.TryGetProperty("properties", out var nested) ? nested.GetProperty("template") : of).GetProperty("resources");
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
     public void Accounts_ByDefault_KeepTheirFlatNamespace(string scenario) =>
         Assert.All(Deployment.OfScenario(scenario).Of("Microsoft.Storage/storageAccounts"), account =>
             Assert.False(account.Has("isHnsEnabled")));
 
-    [SkippableFact]
+    [Fact]
     public void SignIn_None_IsDisabledAndNotLeftOut()
     {
         var authentication = Deployment.OfScenario("private").Of("Microsoft.Web/sites/config")

@@ -37,7 +37,7 @@ internal sealed class SimulatedClock : TimeProvider
     /// <summary>Runs a simulation, and moves the clock for it.</summary>
     public Task<T> RunAsync<T>(Func<Task<T>> simulation)
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows writes files without a thread of the pool, so the clock would not wait for them.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows writes files without a thread of the pool, so the clock would not wait for them.");
         return Task.Factory.StartNew(Drive, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
 
         Task<T> Drive()

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Pipeline.Tests.Architecture;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Billing;
 
@@ -31,7 +30,7 @@ public sealed partial class StreamBillTests(ITestOutputHelper output)
         ["the same, with an alert"] = new(100) { HasAlert = true },
     };
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("at rest", false, 40)]
     [InlineData("one event a minute", false, 80)]
     [InlineData(Flow, false, 240)]
@@ -51,7 +50,7 @@ public sealed partial class StreamBillTests(ITestOutputHelper output)
     public async Task View_CostsWhatTheGuideSays(string row, bool inRounds, double goal) =>
         Assert.InRange((await MeasureAsync(row, inRounds)).Dollars, 0, goal);
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     public async Task Subscribers_ShareOneRead_AndAddAtMost60Dollars(bool inRounds)
@@ -62,7 +61,7 @@ public sealed partial class StreamBillTests(ITestOutputHelper output)
         Assert.InRange(bill.Hourly(Item.Reads, "http") / bill.Hourly(Item.Executions, "GetViewChanges"), 0, 0.25);
     }
 
-    [SkippableTheory]
+    [Theory]
     [LongData(false, 8)]
     [LongData(true, 10)]
     public async Task View_WithAKey_CommitsItsTableOnceACycle(bool inRounds, int cycleSeconds)

@@ -24,7 +24,7 @@ public sealed class WakeUpTests
         ["all"] = new(Lost: 0.2, Doubled: 0.2, Cold: 0.2, Killed: 0.01, Failed: 0.02),
     };
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false, "all")]
     [LongData(true, "all")]
     [LongData(false, "none")]
@@ -81,7 +81,7 @@ public sealed class WakeUpTests
         if (mishaps == "none") Assert.Multiple(() => Assert.Empty(app.Meter.Outside), () => Assert.Empty(app.Warnings));
     });
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(false)]
     [LongData(true)]
     public Task Windows_AndTimeouts_WakeTheirStreamsWhenDue_AndNotBefore(bool inRounds) => RunAsync(inRounds, async (app, _) =>
@@ -114,7 +114,7 @@ public sealed class WakeUpTests
         Assert.Multiple(() => Assert.Empty(app.Meter.Outside), () => Assert.Empty(app.Warnings));
     });
 
-    [SkippableTheory]
+    [Theory]
     [LongData(false)]
     [LongData(true)]
     public Task Backlog_OfANewView_IsReadInsideInvocations(bool inRounds) => RunAsync(inRounds, async (app, _) =>
@@ -133,7 +133,7 @@ public sealed class WakeUpTests
         Assert.Multiple(() => Assert.Empty(app.Meter.Outside), () => Assert.Empty(app.Warnings));
     });
 
-    [SkippableTheory]
+    [Theory]
     [LongData(false)]
     [LongData(true)]
     public Task Stream_PausedFlushedAndReplacedInAFlow_CountsEachEventOnce(bool inRounds) => RunAsync(inRounds, async (app, _) =>
@@ -175,7 +175,7 @@ public sealed class WakeUpTests
         }
     });
 
-    [SkippableTheory]
+    [Theory]
     [LongData(false)]
     [LongData(true)]
     public Task Results_ThatChangeWithoutAnEvent_WakeTheirStreams(bool inRounds) => RunAsync(inRounds, async (app, _) =>
@@ -203,7 +203,7 @@ public sealed class WakeUpTests
             [.. await app.ReadAsync("named", "name"), .. await app.ReadAsync("recent", "n"), .. await app.ReadAsync("expiring", "n")];
     });
 
-    [SkippableTheory]
+    [Theory]
     [LongData(false)]
     [LongData(true)]
     public Task Topic_WhichHasNoTrigger_IsPolled_AndFollowedWhileAnAlertWaits(bool inRounds) => RunAsync(inRounds, async (app, _) =>
@@ -230,7 +230,7 @@ public sealed class WakeUpTests
         Assert.Multiple(() => Assert.Empty(app.Meter.Outside), () => Assert.Empty(app.Warnings));
     });
 
-    [SkippableTheory]
+    [Theory]
     [LongData(false)]
     [LongData(true)]
     public Task Table_ThatIsSlow_HoldsUpNoOtherView(bool inRounds) => RunAsync(inRounds, async (app, _) =>
@@ -253,7 +253,7 @@ public sealed class WakeUpTests
         Assert.Equal(["1", "2", "3", "4"], await app.ReadAsync("slow", "v"));
     });
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public Task Round_ForAnAlertWithALatency_StaysThroughARest() => RunAsync(inRounds: true, async (app, _) =>
     {
@@ -270,7 +270,7 @@ public sealed class WakeUpTests
         Assert.NotEmpty(app.Objects.Paths(AlertStore.Container));
     });
 
-    [SkippableFact]
+    [Fact]
     public Task Tick_ThatComesAfterARound_DoesNotMakeTheNextDeliverySkipThePartition() => RunAsync(inRounds: false, async (app, _) =>
     {
         await app.DefineViewAsync("rows", "select v from s");

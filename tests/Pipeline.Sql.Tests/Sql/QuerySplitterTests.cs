@@ -1,5 +1,4 @@
 using Pipeline.Sql;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Sql;
 

@@ -1,6 +1,5 @@
 using CsCheck;
 using Pipeline.Sql;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Sql;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using CsCheck;
 using Pipeline.Sql;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Sql;
 

@@ -9,7 +9,7 @@ namespace Pipeline.Tests.Durable;
 /// A task hub on a store of its own, with a clock that stands still until a test moves it. Every orchestration that ends is replayed
 /// from its history and compared.
 /// </summary>
-public abstract class DurableTest : IAsyncLifetime, IDisposable
+public abstract class DurableTest : IAsyncLifetime
 {
     private readonly string folder = Directory.CreateTempSubdirectory("durable-").FullName;
     private readonly CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
@@ -34,7 +34,7 @@ public abstract class DurableTest : IAsyncLifetime, IDisposable
 
     private protected virtual TaskHubOptions Options => new() { Path = StorePath, TimeProvider = Time, VerifyReplay = true };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Functions.Activity<int, int>("Increment", x => x + 1);
         Functions.Activity<string, string>("Echo", text => text);
@@ -42,15 +42,11 @@ public abstract class DurableTest : IAsyncLifetime, IDisposable
         await OpenAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         using var hurry = new CancellationTokenSource(TimeSpan.FromSeconds(5));
         await Hub.StopAsync(hurry.Token);
         Directory.Delete(folder, recursive: true);
-    }
-
-    public void Dispose()
-    {
         limit.Dispose();
         Log.Dispose();
         GC.SuppressFinalize(this);

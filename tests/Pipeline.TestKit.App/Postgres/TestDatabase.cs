@@ -45,7 +45,7 @@ public sealed class TestDatabase : IDisposable
     private string Create()
     {
         Assert.False(string.IsNullOrEmpty(s_server) && Environment.GetEnvironmentVariable("CI") == "true", Missing);
-        Skip.If(string.IsNullOrEmpty(s_server), Missing);
+        Assert.SkipWhen(string.IsNullOrEmpty(s_server), Missing);
         Run(s_server!, $"CREATE DATABASE {_name} {Options}");
         string[] settings = ["TimeZone = 'UTC+7'", "DateStyle = 'German'", "IntervalStyle = 'iso_8601'", "bytea_output = 'escape'",
             "extra_float_digits = -3"];

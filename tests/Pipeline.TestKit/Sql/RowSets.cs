@@ -25,7 +25,7 @@ internal static class RowSets
         }
     }
 
-    private static JsonElement Parse(string row) => JsonDocument.Parse(row).RootElement;
+    private static JsonElement Parse(string row) => JsonElement.Parse(row);
 
     private static bool Same(JsonElement a, JsonElement b)
     {

@@ -18,7 +18,7 @@ public abstract class ObjectStoreContract
     /// <summary>Another store over the same data, as another process would have.</summary>
     protected abstract IObjectStore OtherStore();
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_NewObject_CanBeFoundAndRead()
     {
         var written = await WriteAsync("a/b/c.txt", "hello");
@@ -28,7 +28,7 @@ public abstract class ObjectStoreContract
         Assert.Equal("hello", await ReadAsync("a/b/c.txt"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_EmptyObject_HasLengthZero()
     {
         var written = await WriteAsync("empty", "");
@@ -37,7 +37,7 @@ public abstract class ObjectStoreContract
         Assert.Equal("", await ReadAsync("empty"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_ManyMegabytes_ComesBackByteForByte()
     {
         var bytes = new byte[9_000_001];
@@ -50,7 +50,7 @@ public abstract class ObjectStoreContract
         Assert.True(bytes.AsSpan().SequenceEqual(copy.GetBuffer().AsSpan(0, (int)copy.Length)));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_StreamInTheMiddle_WritesFromItsPosition()
     {
         var content = new MemoryStream("skipped:kept"u8.ToArray()) { Position = 8 };
@@ -60,7 +60,7 @@ public abstract class ObjectStoreContract
         Assert.True(content.CanRead, "the stream belongs to the caller");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_OfTheSameBytesAgain_ChangesTheETag()
     {
         var etags = new HashSet<string>();
@@ -69,7 +69,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(20, etags.Count);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Find_AfterReopening_GivesTheSameETag()
     {
         var written = await WriteAsync("a", "x");
@@ -77,7 +77,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(written, await OtherStore().FindAsync(_container, "a", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Find_MissingObjectOrContainer_GivesNull()
     {
         Assert.Null(await Store.FindAsync(_container, "none", s_ct));
@@ -86,7 +86,7 @@ public abstract class ObjectStoreContract
         Assert.Null(await Store.FindAsync(_container, "A", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task OpenRead_MissingObject_SaysWhichIsMissing()
     {
         var e = await Assert.ThrowsAsync<ObjectNotFoundException>(() => Store.OpenReadAsync(_container, "x/none", s_ct));
@@ -97,10 +97,10 @@ public abstract class ObjectStoreContract
         await Assert.ThrowsAsync<ObjectNotFoundException>(() => Store.OpenReadAsync(_container, "x", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task OpenRead_ObjectReplacedWhileReading_GivesTheOldVersionOrAnErrorButNoMixture()
     {
-        Skip.If(TestPlatform.IsWine, "Wine cannot rename a file over one that is open.");
+        Assert.SkipWhen(TestPlatform.IsWine, "Wine cannot rename a file over one that is open.");
         var old = new string('o', 6_000_000);
         await WriteAsync("a", old);
         await using var stream = await Store.OpenReadAsync(_container, "a", s_ct);
@@ -119,7 +119,7 @@ public abstract class ObjectStoreContract
         }
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(0, 3, "abc")]
     [InlineData(2, 4, "cdef")]
     [InlineData(4, 10, "ef")]
@@ -138,7 +138,7 @@ public abstract class ObjectStoreContract
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task ReadRange_EmptyObject_GivesNothing()
     {
         await WriteAsync("a", "");
@@ -146,12 +146,12 @@ public abstract class ObjectStoreContract
         Assert.Equal(0, await Store.ReadRangeAsync(_container, "a", 0, new byte[8], null, s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task ReadRange_MissingObject_SaysWhichIsMissing() =>
         await Assert.ThrowsAsync<ObjectNotFoundException>(
             () => Store.ReadRangeAsync(_container, "none", 0, new byte[1], null, s_ct));
 
-    [SkippableFact]
+    [Fact]
     public async Task ReadRange_OfAReplacedVersion_Fails()
     {
         var first = await WriteAsync("a", "one");
@@ -161,7 +161,7 @@ public abstract class ObjectStoreContract
             () => Store.ReadRangeAsync(_container, "a", 0, new byte[3], first.ETag, s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task WriteIfAbsent_ObjectExists_FailsAndChangesNothing()
     {
         await Store.WriteAsync(_container, "a", Bytes("one"), WriteCondition.IfAbsent, s_ct);
@@ -172,7 +172,7 @@ public abstract class ObjectStoreContract
         Assert.Equal("one", await ReadAsync("a"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task WriteIfMatch_CurrentVersion_Replaces()
     {
         var first = await WriteAsync("a", "one");
@@ -182,7 +182,7 @@ public abstract class ObjectStoreContract
         Assert.Equal("two", await ReadAsync("a"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task WriteIfMatch_ReplacedOrDeletedVersion_Fails()
     {
         var first = await WriteAsync("a", "one");
@@ -196,7 +196,7 @@ public abstract class ObjectStoreContract
         Assert.Null(await Store.FindAsync(_container, "a", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task WriteIfMatch_CountersOfManyWriters_LosesNoIncrement()
     {
         const int Writers = 4, Increments = 8;
@@ -226,7 +226,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(Text(Writers * Increments), await ReadAsync("counter"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task WriteIfAbsent_ManyWritersAtOnce_OneSucceeds()
     {
         var outcomes = await Task.WhenAll(Enumerable.Range(0, 8).Select(i => Task.Run(async () =>
@@ -247,7 +247,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(Text(winner), await ReadAsync("claim"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Write_ManyLargeObjectsOfOneNameAtOnce_LeavesOneOfThemWhole()
     {
@@ -265,7 +265,7 @@ public abstract class ObjectStoreContract
         Assert.True(read.AsSpan().IndexOfAnyExcept(read[0]) < 0, "two writers' bytes are mixed");
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_ContentFailsMidWay_LeavesTheOldVersion()
     {
         var old = await WriteAsync("a", "old");
@@ -277,7 +277,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(["a"], await ListAsync(""));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_Cancelled_LeavesTheOldVersion()
     {
         var old = await WriteAsync("a", "old");
@@ -290,10 +290,10 @@ public abstract class ObjectStoreContract
         Assert.Equal(old, await Store.FindAsync(_container, "a", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task List_MissingContainer_IsEmpty() => Assert.Empty(await ListAsync(""));
 
-    [SkippableFact]
+    [Fact]
     public async Task List_ManyObjects_HasEachOnce()
     {
         string[] paths = ["a/x", "a.txt", "a-b/x", "a0", "B", "_SUCCESS", "a/b/c", "c", "a b", "é", "a/x.txt"];
@@ -302,7 +302,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(paths.Order(StringComparer.Ordinal), await ListAsync(""));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("", "a/1,a/2,ab/3,b")]
     [InlineData("a", "a/1,a/2,ab/3")]
     [InlineData("a/", "a/1,a/2")]
@@ -318,7 +318,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(expected, string.Join(',', await ListAsync(prefix)));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task ListFolders_GivesTheTopFoldersOfAPrefix_AndHasObjectsTellsWhichAreThere()
     {
         Assert.Empty(await Store.ListFoldersAsync(_container, "", s_ct));
@@ -333,7 +333,7 @@ public abstract class ObjectStoreContract
         Assert.False(await Store.HasObjectsAsync(_container, "afile/", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task List_GivesTheSameAsFind()
     {
         await WriteAsync("a/1", "one");
@@ -343,7 +343,7 @@ public abstract class ObjectStoreContract
             Assert.Equal(await Store.FindAsync(_container, info.Path, s_ct), info);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Delete_Object_IsGoneAndItsFolderTakesObjectsAgain()
     {
         await WriteAsync("a/b/c", "x");
@@ -357,7 +357,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(["a/b/d"], await ListAsync("a"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task DeleteIfMatch_DeletesOnlyTheVersionThatWasListed()
     {
         var first = await WriteAsync("a", "one");
@@ -369,7 +369,7 @@ public abstract class ObjectStoreContract
         Assert.False(await Store.DeleteIfMatchAsync(_container, "a", listed.ETag, s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Delete_MissingObjectOrContainer_IsFalse()
     {
         Assert.False(await Store.DeleteAsync(_container, "none", s_ct));
@@ -377,19 +377,19 @@ public abstract class ObjectStoreContract
         Assert.False(await Store.DeleteAsync(_container, "none", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Names_DifferingInCase_AreDifferentObjects()
     {
         await WriteAsync("A", "upper");
         Assert.Null(await Store.FindAsync(_container, "a", s_ct));
-        Skip.If(Store is DirectoryObjectStore store && File.Exists(Path.Combine(store.Root, _container, "a")), "This disk ignores case.");
+        Assert.SkipWhen(Store is DirectoryObjectStore store && File.Exists(Path.Combine(store.Root, _container, "a")), "This disk ignores case.");
         await WriteAsync("a", "lower");
 
         Assert.Equal("upper", await ReadAsync("A"));
         Assert.Equal(["A", "a"], await ListAsync(""));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Names_WithSpacesPercentSignsAndOtherScripts_StayAsTheyAre()
     {
         string[] paths = ["at=2001-01-01 00%3A00/part 1.parquet", "100%", "città/日本語", "a+b&c=d#e"];
@@ -399,7 +399,7 @@ public abstract class ObjectStoreContract
         Assert.Equal(paths.Order(StringComparer.Ordinal), await ListAsync(""));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("../x")]
     [InlineData("/etc/passwd")]
     [InlineData("a//b")]
@@ -415,7 +415,7 @@ public abstract class ObjectStoreContract
         Assert.Throws<InvalidObjectNameException>(() => Store.LocalPath(_container, path));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("..")]
     [InlineData(".store")]
     [InlineData("Upper")]

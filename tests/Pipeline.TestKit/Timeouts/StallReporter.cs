@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Xunit.Abstractions;
+using Xunit.Sdk;
 
 namespace Pipeline.TestKit.Timeouts;
 
@@ -7,17 +7,17 @@ namespace Pipeline.TestKit.Timeouts;
 /// Names the running collections when a whole run stalls, which means that a fixture hangs: fixtures are outside any test and its
 /// timeout. The test platform shows the standard error of a test host that it has to end.
 /// </summary>
-internal sealed class StallReporter : Xunit.LongLivedMarshalByRefObject, IMessageSink, IDisposable
+internal sealed class StallReporter : IMessageSink, IDisposable
 {
     private readonly IMessageSink _inner;
     private readonly TimeSpan _delay;
     private readonly Timer _timer;
-    private readonly ConcurrentDictionary<Guid, string> _running = new();
+    private readonly ConcurrentDictionary<string, string> _running = new();
 
     public StallReporter(IMessageSink inner, TimeSpan testTimeout)
     {
         _inner = inner;
-        _delay = testTimeout == Timeout.InfiniteTimeSpan ? testTimeout : testTimeout + TimeSpan.FromSeconds(5);
+        _delay = testTimeout + TimeSpan.FromSeconds(5);
         _timer = new Timer(_ => Console.Error.WriteLine($"A fixture hangs in: {string.Join(", ", _running.Values)}"));
     }
 
@@ -25,9 +25,9 @@ internal sealed class StallReporter : Xunit.LongLivedMarshalByRefObject, IMessag
     {
         _timer.Change(_delay, Timeout.InfiniteTimeSpan);
         if (message is ITestCollectionStarting starting)
-            _running[starting.TestCollection.UniqueID] = starting.TestCollection.DisplayName;
+            _running[starting.TestCollectionUniqueID] = starting.TestCollectionDisplayName;
         else if (message is ITestCollectionFinished finished)
-            _running.TryRemove(finished.TestCollection.UniqueID, out _);
+            _running.TryRemove(finished.TestCollectionUniqueID, out _);
         return _inner.OnMessage(message);
     }
 

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -191,7 +190,7 @@ public class AccessMiddlewareTests
 
         new OwnSignIn(settings).Transform(functions);
 
-        Assert.Equal(expected, functions.Select(function => JsonDocument.Parse(function.RawBindings![0]).RootElement.GetProperty("authLevel").GetString()));
+        Assert.Equal(expected, functions.Select(function => JsonElement.Parse(function.RawBindings![0]).GetProperty("authLevel").GetString()));
     }
 
     [Fact]

@@ -77,7 +77,7 @@ public class SpecReaderTests
         Assert.Equal("'Month' is listed twice.", Detail("/by"));
     }
 
-    private SpecReader Open(string json) => SpecReader.Open(JsonDocument.Parse(json).RootElement, _faults);
+    private SpecReader Open(string json) => SpecReader.Open(JsonElement.Parse(json), _faults);
 
     private string Detail(string pointer) => Assert.Single(_faults, f => f.Pointer == pointer).Detail;
 }

@@ -5,7 +5,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Api;
 
 /// <summary>The app with all its routes, over the real host; there is nothing in it.</summary>
-public sealed class WholeApp : IAsyncLifetime, IDisposable
+public sealed class WholeApp : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
 
@@ -18,7 +18,7 @@ public sealed class WholeApp : IAsyncLifetime, IDisposable
     internal string Root => _folder.Path;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => Host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
+    public async ValueTask InitializeAsync() => Host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
     {
         Root = _folder.Path,
         Settings = Settings,
@@ -28,11 +28,13 @@ public sealed class WholeApp : IAsyncLifetime, IDisposable
     });
 
     /// <inheritdoc/>
-    public async Task DisposeAsync() => await Host.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await Host.DisposeAsync();
+        _folder.Dispose();
+    }
 
     /// <inheritdoc/>
-    public void Dispose() => _folder.Dispose();
-
     /// <summary>A client of it; with a key, one that shows it at each request.</summary>
     internal HttpClient Client(string? key = null)
     {

@@ -20,6 +20,7 @@ public class NoticesTests
         ["K4os.Hash.xxHash"] = "MIT",
         ["librdkafka.redist"] = "BSD-2-Clause and others, for librdkafka",
         ["Microsoft.ML.OnnxRuntime.Managed"] = "MIT",
+        ["SQLite"] = "public domain",
         ["System.Security.Cryptography.ProtectedData"] = "MIT",
     };
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Pipeline.Sql;
 using Pipeline.Tests.Sql;
 using Pipeline.Tests.Sql.Shuffling;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch;
 

@@ -44,7 +44,7 @@ public sealed class DoctorDeploymentTests(WholeApp healthy) : IClassFixture<Whol
     [Fact]
     public async Task BrokenApp_IsToldWhatToChange()
     {
-        using var broken = new WholeApp
+        await using var broken = new WholeApp
         {
             Settings = new Dictionary<string, string?>
             {
@@ -56,31 +56,24 @@ public sealed class DoctorDeploymentTests(WholeApp healthy) : IClassFixture<Whol
             },
         };
         await broken.InitializeAsync();
-        try
-        {
-            using var client = PipelineClient.Create(broken.Host.BaseAddress, broken.Host.FunctionKey);
-            var errors = (await client.GetDiagnosticsAsync(default)).Errors;
-            var webhook = await Assert.ThrowsAsync<CliException>(() => client.PutStreamAsync("alerts", """
-                { "hub": "events", "columns": { "id": "BIGINT" }, "query": "select id from events",
-                  "sinks": [{ "webhook": "http://127.0.0.1:1/", "secretSetting": "ALERTS_SECRET" }] }
-                """u8.ToArray(), isTrial: true));
-            var (findings, exitCode) = await RunAsync(broken, broken.Host.FunctionKey, "5");
+        using var client = PipelineClient.Create(broken.Host.BaseAddress, broken.Host.FunctionKey);
+        var errors = (await client.GetDiagnosticsAsync(default)).Errors;
+        var webhook = await Assert.ThrowsAsync<CliException>(() => client.PutStreamAsync("alerts", """
+            { "hub": "events", "columns": { "id": "BIGINT" }, "query": "select id from events",
+              "sinks": [{ "webhook": "http://127.0.0.1:1/", "secretSetting": "ALERTS_SECRET" }] }
+            """u8.ToArray(), isTrial: true));
+        var (findings, exitCode) = await RunAsync(broken, broken.Host.FunctionKey, "5");
 
-            Assert.Collection(
-                errors,
-                error => Assert.Equal("The setting ALERTS_SECRET is an unresolved Key Vault reference.", error.Detail),
-                error => Assert.Contains("PipelinePseudonymKey must be a random secret", error.Detail, StringComparison.Ordinal));
-            Assert.Contains("ALERTS_SECRET is an unresolved", webhook.Message, StringComparison.Ordinal);
-            Assert.Equal(9, exitCode);
-            // A busy machine may reach the deadline before any of these checks.
-            Assert.Contains(findings, finding => finding is { Check: "secrets", Level: FindingLevel.Fault });
-            Assert.DoesNotContain(findings, finding => finding is { Check: "upload", Level: not FindingLevel.Fault });
-            Assert.DoesNotContain("hidden-name", string.Concat(findings), StringComparison.Ordinal);
-        }
-        finally
-        {
-            await broken.DisposeAsync();
-        }
+        Assert.Collection(
+            errors,
+            error => Assert.Equal("The setting ALERTS_SECRET is an unresolved Key Vault reference.", error.Detail),
+            error => Assert.Contains("PipelinePseudonymKey must be a random secret", error.Detail, StringComparison.Ordinal));
+        Assert.Contains("ALERTS_SECRET is an unresolved", webhook.Message, StringComparison.Ordinal);
+        Assert.Equal(9, exitCode);
+        // A busy machine may reach the deadline before any of these checks.
+        Assert.Contains(findings, finding => finding is { Check: "secrets", Level: FindingLevel.Fault });
+        Assert.DoesNotContain(findings, finding => finding is { Check: "upload", Level: not FindingLevel.Fault });
+        Assert.DoesNotContain("hidden-name", string.Concat(findings), StringComparison.Ordinal);
     }
 
     [Fact]

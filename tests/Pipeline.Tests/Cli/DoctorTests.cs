@@ -128,10 +128,10 @@ public sealed class DoctorTests : IDisposable
         Assert.Contains("--root DIR", finding.Cure, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public void Machine_AReadOnlyFolder_MayNotBeWritten()
     {
-        Skip.If(OperatingSystem.IsWindows() || Environment.UserName == "root", "To root, and to Windows, a folder's mode means nothing.");
+        Assert.SkipWhen(OperatingSystem.IsWindows() || Environment.UserName == "root", "To root, and to Windows, a folder's mode means nothing.");
 #pragma warning disable CA1416 // Skipped on Windows.
         File.SetUnixFileMode(_folder.Path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         Assert.False(new Machine().MayWrite(_folder.Path));
@@ -178,12 +178,12 @@ public sealed class DoctorTests : IDisposable
         Assert.StartsWith(OperatingSystem.IsWindows() ? "Start the app" : "chmod 600 ", cure, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("city=paris", "'datasets/t/city=paris' differs from 'city=Paris' only by case")]
     [InlineData("at=12:00", "Windows rejects the name of 'datasets/t/at=12:00'")]
     public async Task Doctor_NamesThatOnlyLinuxCanStore_IsAWarning(string name, string detail)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Only Linux can store these names.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux can store these names.");
         Directory.CreateDirectory(_folder[".pipeline", "store", "datasets", "t", "city=Paris"]);
         Single((await FindAsync()).Findings, "storage", "names", FindingLevel.Ok);
         Directory.CreateDirectory(_folder[".pipeline", "store", "datasets", "t", name]);

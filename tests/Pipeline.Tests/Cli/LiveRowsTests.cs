@@ -5,7 +5,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Cli;
 
 /// <summary>What <c>query</c> shows of events as they come.</summary>
-public sealed class LiveRowsTests : IAsyncLifetime, IDisposable
+public sealed class LiveRowsTests : IAsyncLifetime
 {
     private const string Query = "select * from stream('trades') limit 3";
     private const string Columns = """ "columns":[{"name":"symbol","type":"VARCHAR"},{"name":"price","type":"DOUBLE"}] """;
@@ -13,14 +13,16 @@ public sealed class LiveRowsTests : IAsyncLifetime, IDisposable
     private readonly TemporaryFolder _folder = new();
     private FakeApp _app = null!;
 
-    public async Task InitializeAsync() => _app = (await FakeApp.StartAsync())
+    public async ValueTask InitializeAsync() => _app = (await FakeApp.StartAsync())
         .On("POST /api/streams/query?top=10000", """{"columns":[],"rows":[],"rowCount":0,"files":[],"continuationToken":"one"}""")
         .On("POST /api/streams/query?top=10000", $$"""{ {{Columns}},"rows":[["ABC",1.5]],"rowCount":1,"files":[],"continuationToken":"two"}""")
         .On("POST /api/streams/query?top=10000", $$"""{ {{Columns}},"rows":[["a, b",null],["C",123.25]],"rowCount":2,"files":[]}""");
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose() => _folder.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _folder.Dispose();
+    }
 
     [Theory]
     [InlineData("table", "symbol  price\nABC       1.5\na, b     null\nC       123.25\n")]
@@ -64,7 +66,7 @@ public sealed class LiveRowsTests : IAsyncLifetime, IDisposable
         Assert.Equal((isLive, isExplained), (spec.IsLive, spec.IsExplained));
     }
 
-    private static JsonElement Read(string json) => JsonDocument.Parse(json).RootElement;
+    private static JsonElement Read(string json) => JsonElement.Parse(json);
 
     private Task<CliRun> RunAsync(params string[] args) => CliRun.OfAsync(environment => environment with { WorkingFolder = _folder.Path }, [.. args, "--url", _app.Url]);
 }

@@ -10,13 +10,13 @@ public sealed class PipelineClientTests : IAsyncLifetime
     private FakeApp _app = null!;
     private PipelineClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _app = await FakeApp.StartAsync();
         _client = PipelineClient.Create(new Uri(_app.Url), "key");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _client.Dispose();
         await _app.DisposeAsync();

@@ -100,5 +100,5 @@ public sealed class ResultTextTests
         return writer.ToString();
     }
 
-    private static JsonElement Row(string json) => JsonDocument.Parse(json).RootElement;
+    private static JsonElement Row(string json) => JsonElement.Parse(json);
 }

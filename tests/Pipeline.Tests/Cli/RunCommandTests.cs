@@ -3,12 +3,12 @@ using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Cli;
 
-public sealed class RunCommandTests : IAsyncLifetime, IDisposable
+public sealed class RunCommandTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
     private FakeApp _app = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _app = await FakeApp.StartAsync();
         _app.On("GET /api/datasets", """[{"name":"flights","files":7,"bytes":100,"partitionColumns":["month"]}]""")
@@ -21,9 +21,11 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
         await File.WriteAllTextAsync(_folder["samples", "batch", "spec.json"], Json.Spec);
     }
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose() => _folder.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _folder.Dispose();
+    }
 
     [Fact]
     public async Task Run_AJobThatCompletes_PrintsItsRowsAndASummary()

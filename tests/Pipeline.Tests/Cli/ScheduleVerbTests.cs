@@ -23,7 +23,7 @@ public sealed class ScheduleVerbTests(WholeApp app) : IClassFixture<WholeApp>, I
         await File.WriteAllTextAsync(_folder["waves.json"], Spec);
 
         Assert.StartsWith("schedule  waves: simulation jobs at 0 6 1 1 *, Europe/Berlin\n", (await RunAsync("submit", "waves.json")).Out, StringComparison.Ordinal);
-        Assert.Equal("0 6 1 1 *", JsonDocument.Parse((await RunAsync("schedules", "waves", "--output", "json")).Out).RootElement.GetProperty("spec").GetProperty("schedule").GetString());
+        Assert.Equal("0 6 1 1 *", JsonElement.Parse((await RunAsync("schedules", "waves", "--output", "json")).Out).GetProperty("spec").GetProperty("schedule").GetString());
         Assert.Equal("Schedule waves was paused.\n", (await RunAsync("schedules", "pause", "waves")).Error);
         Assert.Contains(",Paused,,,,,,0", (await RunAsync("schedules", "--output", "csv")).Out, StringComparison.Ordinal);
         Assert.Equal("Schedule waves was resumed.\n", (await RunAsync("schedules", "resume", "waves")).Error);

@@ -4,7 +4,7 @@ namespace Pipeline.Tests.Cli;
 
 /// <summary>Files with several statements, on each route that takes a file.</summary>
 [Trait("Tier", "Full")]
-public sealed class ScriptTests : IAsyncLifetime, IAsyncDisposable
+public sealed class ScriptTests : IAsyncLifetime
 {
     private const string Script = """
         drop schema if exists hr cascade; create schema hr;
@@ -17,7 +17,7 @@ public sealed class ScriptTests : IAsyncLifetime, IAsyncDisposable
 
     private readonly AppFolder _app = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _app.ServeAsync();
         Directory.CreateDirectory(_app["load"]);
@@ -25,9 +25,7 @@ public sealed class ScriptTests : IAsyncLifetime, IAsyncDisposable
         _app.Write("load/names.sql", Script);
     }
 
-    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
-
-    ValueTask IAsyncDisposable.DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
     public async Task File_RunsInOrder_AndPrintsOnlyItsQuery()

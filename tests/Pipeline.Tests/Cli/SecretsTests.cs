@@ -12,11 +12,11 @@ public sealed class SecretsTests
 {
     private const UnixFileMode Others = (UnixFileMode)0b000_111_111;
 
-    [SkippableFact]
+    [Fact]
     [UnsupportedOSPlatform("windows")]
     public async Task Secrets_NewOrFromAnEarlierRelease_AreOnlyAccessibleToTheirOwner()
     {
-        Skip.If(OperatingSystem.IsWindows(), "There are no such modes.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "There are no such modes.");
         await using var app = new AppFolder();
         await app.ServeAsync();
         await app.RunAsync("pseudonym", "x");

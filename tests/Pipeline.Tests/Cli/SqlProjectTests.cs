@@ -2,13 +2,13 @@ namespace Pipeline.Tests.Cli;
 
 /// <summary>A folder of SQL files: <c>raw</c> feeds <c>staged</c>, which feeds <c>report</c>.</summary>
 [Trait("Tier", "Full")]
-public sealed class SqlProjectTests : IAsyncLifetime, IAsyncDisposable
+public sealed class SqlProjectTests : IAsyncLifetime
 {
     private const string Staged = "-- check: unique (id)\r\nselect id, amount * 2 as amount from raw;\r\n";
 
     private readonly AppFolder _app = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _app.ServeAsync();
         Directory.CreateDirectory(_app["shop/data/raw"]);
@@ -18,9 +18,7 @@ public sealed class SqlProjectTests : IAsyncLifetime, IAsyncDisposable
         _app.Write("shop/staging/staged.sql", Staged);
     }
 
-    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
-
-    ValueTask IAsyncDisposable.DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
     public async Task Run_BuildsTheFilesInDependencyOrder_AndABadRowStopsBeforeItIsPublished()

@@ -4,7 +4,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Cli;
 
 /// <summary>What the verbs about streams ask and answer.</summary>
-public sealed class StreamVerbTests : IAsyncLifetime, IDisposable
+public sealed class StreamVerbTests : IAsyncLifetime
 {
     private const string Stream = """{"name":"vwap","status":"Running","generation":2,"hub":"trades","createdAt":"2026-01-31T09:00:00Z","updatedAt":"2026-01-31T09:30:00Z","plan":["reads the hub trades"]}""";
 
@@ -24,11 +24,13 @@ public sealed class StreamVerbTests : IAsyncLifetime, IDisposable
     private readonly TemporaryFolder _folder = new();
     private FakeApp _app = null!;
 
-    public async Task InitializeAsync() => _app = await FakeApp.StartAsync();
+    public async ValueTask InitializeAsync() => _app = await FakeApp.StartAsync();
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose() => _folder.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _folder.Dispose();
+    }
 
     [Fact]
     public async Task Apply_AFile_PutsTheSpecUnderTheFilesName()

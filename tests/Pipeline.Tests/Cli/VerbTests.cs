@@ -3,20 +3,22 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Cli;
 
 /// <summary>What each of the other verbs asks and answers.</summary>
-public sealed class VerbTests : IAsyncLifetime, IDisposable
+public sealed class VerbTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
     private FakeApp _app = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _app = await FakeApp.StartAsync();
         await File.WriteAllTextAsync(_folder["spec.json"], Json.Spec);
     }
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose() => _folder.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _folder.Dispose();
+    }
 
     [Fact]
     public async Task Submit_ASpec_PrintsTheIdAlone()

@@ -5,13 +5,13 @@ namespace Pipeline.Tests.Cli;
 
 /// <summary>Three stacked materialized views, as users work with them.</summary>
 [Trait("Tier", "Full")]
-public sealed class ViewCommandTests : IAsyncLifetime, IAsyncDisposable
+public sealed class ViewCommandTests : IAsyncLifetime
 {
     private const string Gold = "select day, total::int from gold order by day";
 
     private readonly AppFolder _app = new() { Settings = { ["PipelineRegion"] = "westeurope" } };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _app.ServeAsync();
         await UploadAsync("monday", "1,1,10,ida@example.org\n2,1,5,bob@example.org\n3,1,0,bob@example.org\n");
@@ -20,9 +20,7 @@ public sealed class ViewCommandTests : IAsyncLifetime, IAsyncDisposable
         await _app.RunAsync("query", "create materialized view gold as select day, sum(amount) as total from silver group by day");
     }
 
-    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
-
-    ValueTask IAsyncDisposable.DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
     public async Task Refresh_OfTheLastView_RefreshesThoseBeforeIt()

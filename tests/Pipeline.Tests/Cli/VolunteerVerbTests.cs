@@ -62,7 +62,7 @@ public sealed class VolunteerVerbTests : IDisposable
         await server.Scheduler.AddAsync(server.Store, "u1", s_input);
         var run = await RunAsync(["--url", server.Url.AbsoluteUri, "--count", "1", "--output", "json"]);
 
-        var events = run.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => System.Text.Json.JsonDocument.Parse(line).RootElement.GetProperty("event").GetString());
+        var events = run.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => System.Text.Json.JsonElement.Parse(line).GetProperty("event").GetString());
         Assert.Equal(["registered", "started", "finished", "reported"], events);
     }
 

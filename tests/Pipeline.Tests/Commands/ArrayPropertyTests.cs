@@ -31,11 +31,11 @@ public sealed class ArrayPropertyTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Seeds))]
     public async Task Outputs_AfterRandomFailuresAndRepeats_AreThoseOfOneAttemptOfEachTask(int seed)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         _random = new Random(seed);
         var store = new DirectoryObjectStore(_folder["store"]);
         var faulty = new StorageClient(store) { Before = FailSometimes, After = FailSometimes };

@@ -15,13 +15,13 @@ public sealed class CheckpointTests : IDisposable
 
     public CheckpointTests()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Gangs need Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Gangs need Linux.");
         _store = new DirectoryObjectStore(_folder["store"]);
     }
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(1)]
     [LongData(2)]
     [Trait("Tier", "Full")]
@@ -68,7 +68,7 @@ public sealed class CheckpointTests : IDisposable
         Assert.Contains(Describe(StepsOf(2, 0)), states);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -111,7 +111,7 @@ public sealed class CheckpointTests : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task HasOpenFile_WhileAProgramWritesInTheFolder_IsTrue()
     {
         Directory.CreateDirectory(_folder["state"]);

@@ -7,18 +7,16 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Commands;
 
 /// <summary>An app that runs any program.</summary>
-public sealed class CommandApp : IAsyncLifetime, IDisposable
+public sealed class CommandApp : IAsyncLifetime
 {
     internal WholeApp App { get; } = new()
     {
         Settings = new Dictionary<string, string?> { [ProgramPolicy.RoleSetting] = "submitter", ["PipelineLabels"] = "big" },
     };
 
-    public Task InitializeAsync() => App.InitializeAsync();
+    public async ValueTask InitializeAsync() => await App.InitializeAsync();
 
-    public Task DisposeAsync() => App.DisposeAsync();
-
-    public void Dispose() => App.Dispose();
+    public async ValueTask DisposeAsync() => await App.DisposeAsync();
 }
 
 /// <summary>A user's folder and command line, connected to an app.</summary>

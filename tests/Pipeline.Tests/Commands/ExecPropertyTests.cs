@@ -25,12 +25,12 @@ public sealed class ExecPropertyTests(ServedApp app) : IClassFixture<ServedApp>
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestTier.Count(gate: 4, inLongRun: 60))];
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Full")]
     [MemberData(nameof(Seeds))]
     public async Task Exec_OfARandomProgram_EqualsItsDirectRun(int seed)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         var random = new Random(TestTier.Seed(0) + seed);
         var steps = random.GetItems(s_steps, 12).Select(step => step.Replace("X", Pick(), StringComparison.Ordinal)
             .Replace("Y", Pick(), StringComparison.Ordinal));

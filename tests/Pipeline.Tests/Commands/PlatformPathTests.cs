@@ -89,10 +89,10 @@ public sealed class PlatformPathTests : IDisposable
         Assert.True(FileStatus.Read(_folder.Path).IsFolder);
     }
 
-    [SkippableFact]
+    [Fact]
     public void StatusAndRealPath_AsOnMacOS_AgreeWithLinux()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The reference is Linux's statx and realpath.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The reference is Linux's statx and realpath.");
         LocalFiles.Create(_folder["in/deep/file"]).Dispose();
         File.SetLastWriteTimeUtc(_folder["in/deep/file"], DateTime.UnixEpoch.AddTicks(123_456_789));
         (string Link, string Target)[] links =

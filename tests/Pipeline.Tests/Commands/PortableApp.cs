@@ -7,7 +7,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Commands;
 
 /// <summary>An app that runs any program, as on Windows or macOS. On Linux, it takes itself for one on macOS.</summary>
-public sealed class PortableApp : IAsyncLifetime, IDisposable
+public sealed class PortableApp : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
 
@@ -15,7 +15,7 @@ public sealed class PortableApp : IAsyncLifetime, IDisposable
 
     internal EmbeddedHost Host { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
+    public async ValueTask InitializeAsync() => Host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
     {
         Root = _folder.Path,
         Settings = new Dictionary<string, string?> { [ProgramPolicy.RoleSetting] = "submitter" },
@@ -29,7 +29,9 @@ public sealed class PortableApp : IAsyncLifetime, IDisposable
         },
     });
 
-    public async Task DisposeAsync() => await Host.DisposeAsync();
-
-    public void Dispose() => _folder.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await Host.DisposeAsync();
+        _folder.Dispose();
+    }
 }

@@ -67,11 +67,11 @@ public sealed class PortableExecTests(PortableApp app) : IClassFixture<PortableA
         Assert.Equal(before, await CountSnapshotFilesAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_FilesThatDifferInCase_AreRejectedBeforeTheyAreSent()
     {
         _bed.Write("deck", "1");
-        Skip.If(File.Exists(_bed["DECK"]), "The temporary folder ignores case.");
+        Assert.SkipWhen(File.Exists(_bed["DECK"]), "The temporary folder ignores case.");
         _bed.Write("DECK", "2");
         var before = await CountSnapshotFilesAsync();
 

@@ -9,11 +9,11 @@ public sealed class ProcessScopeTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
-    public ProcessScopeTests() => Skip.IfNot(OperatingSystem.IsLinux(), "They test how Linux supervises programs.");
+    public ProcessScopeTests() => Assert.SkipUnless(OperatingSystem.IsLinux(), "They test how Linux supervises programs.");
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task Start_Signals_AreNeitherBlockedNorIgnored()
     {
         using var scope = new ProcessScope(s_none);
@@ -24,7 +24,7 @@ public sealed class ProcessScopeTests : IDisposable
         Assert.Matches(@"^SigBlk:\s0+\nSigIgn:\s0+\n$", await File.ReadAllTextAsync(_folder["out"]));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("exit 7", 7)]
     [InlineData("#!/bin/sh\nkill -PIPE $$", 141)]
     [InlineData("#!/bin/sh\nkill -KILL 0", 137)]
@@ -43,7 +43,7 @@ public sealed class ProcessScopeTests : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stop_AProgramBehindAShell_LetsItSaveItsState()
     {
         const string Program = "trap 'sleep 0.2; echo state > saved; exit' TERM; echo ready; while :; do sleep 0.1; done";
@@ -56,7 +56,7 @@ public sealed class ProcessScopeTests : IDisposable
         Assert.Equal("state\n", await File.ReadAllTextAsync(_folder["saved"]));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stop_AProgramThatIgnoresTheSignal_KillsIt()
     {
         using var scope = new ProcessScope(s_none) { GracePeriod = TimeSpan.FromMilliseconds(100) };
@@ -68,7 +68,7 @@ public sealed class ProcessScopeTests : IDisposable
         Assert.Equal(137, process.ExitCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Usage_OfTwoChildren_IsTheirSum_WithoutTheAppsMemory()
     {
         // Each fills a buffer, and blocks on the pipe.

@@ -20,7 +20,7 @@ public sealed class ProgramPolicyTests
     [Fact]
     public async Task Submit_WithoutSettings_IsForbiddenEvenForOperators()
     {
-        using var app = new WholeApp();
+        await using var app = new WholeApp();
         await app.InitializeAsync();
         using var http = app.Client(app.Host.MasterKey);
 
@@ -28,20 +28,19 @@ public sealed class ProgramPolicyTests
 
         Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
         Assert.Contains(ProgramPolicy.ProgramsSetting, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        await app.DisposeAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Submit_WithoutTheRole_RunsListedProgramsOnly()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         var settings = new Dictionary<string, string?>
         {
             [ProgramPolicy.ProgramsSetting] = "echo, /usr/bin/true",
             [ProgramPolicy.RoleSetting] = "operator",
             ["PipelineRoleKeys:submitter"] = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData("a-key"u8)),
         };
-        using var app = new WholeApp { Settings = settings };
+        await using var app = new WholeApp { Settings = settings };
         await app.InitializeAsync();
         using var bed = new CommandBed(app) { Key = app.Host.MasterKey };
         bed.Write("echo", "#!/bin/sh\n");
@@ -69,7 +68,6 @@ public sealed class ProgramPolicyTests
         Assert.Contains("takes the role", (await bed.TryAsync("exec", "--in-place", "--", "echo")).Error, StringComparison.Ordinal);
         var second = await bed.TryAsync("exec", "--ranks", "1", "--mpi", "--", "echo", ":", "sh");
         Assert.Contains("cannot be ':'", second.Error, StringComparison.Ordinal);
-        await app.DisposeAsync();
     }
 
     [Fact]
@@ -94,10 +92,10 @@ public sealed class ProgramPolicyTests
         Assert.Contains("does not have the checksum", shape.Error?.Message, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Plan_AGangOnAzure_IsRefusedWithTheReason()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Gangs need Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Gangs need Linux.");
         using var folder = new TemporaryFolder();
         await using var services = Services(folder);
         var spec = Encoding.UTF8.GetBytes($$"""{ {{Own}}, "gang": { "launcher": "mpi", "ranks": 2 } }""");

@@ -8,12 +8,12 @@ public sealed class ServedApp : IAsyncLifetime
 {
     internal AppFolder Folder { get; } = new();
 
-    public Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Folder.Settings[ProgramPolicy.RoleSetting] = "submitter";
         Folder.Settings[InPlaceAccess.FoldersSetting] = Directory.CreateDirectory(Folder["shared"]).FullName;
-        return Folder.ServeAsync();
+        await Folder.ServeAsync();
     }
 
-    public Task DisposeAsync() => Folder.DisposeAsync().AsTask();
+    public async ValueTask DisposeAsync() => await Folder.DisposeAsync();
 }

@@ -20,10 +20,10 @@ public sealed class SnapshotTests(ServedApp app) : IClassFixture<ServedApp>
 
     private readonly AppFolder _app = app.Folder;
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_OnTheUsersMachine_RunsInPlace_AndStoresNoVariable()
     {
-        Skip.If(OperatingSystem.IsWindows(), "The program is a Unix shell.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The program is a Unix shell.");
         var run = await RunAsync("own", ["--root", _app.Root], "exec", "--", "/bin/sh", "-c", "printf $WORD > ../seen");
 
         Assert.True(run.ExitCode == 0, run.Error);
@@ -37,10 +37,10 @@ public sealed class SnapshotTests(ServedApp app) : IClassFixture<ServedApp>
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task InPlace_FromElsewhere_NeedsASharedFolder()
     {
-        Skip.If(OperatingSystem.IsWindows(), "The program is a Unix shell.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The program is a Unix shell.");
         var user = await AddUserAsync("remote");
         Directory.CreateSymbolicLink(_app["shared/link"], Directory.CreateDirectory(_app["shared-not"]).FullName);
         string[] exec = ["exec", "--in-place", "--count", "2", "--", "/bin/sh", "-c", "printf $WORD > ../{task}"];
@@ -52,10 +52,10 @@ public sealed class SnapshotTests(ServedApp app) : IClassFixture<ServedApp>
         Assert.Equal($"{Secret}-shared/project", await File.ReadAllTextAsync(_app["shared/1"]));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Folder_ThatTravels_IsItsUsersAlone()
     {
-        Skip.If(OperatingSystem.IsWindows(), "The program is a Unix shell.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The program is a Unix shell.");
         string[] anna = await AddUserAsync("anna"), ben = await AddUserAsync("ben");
         Directory.CreateDirectory(_app["anna"]);
         _app.Write("anna/.env", Secret);

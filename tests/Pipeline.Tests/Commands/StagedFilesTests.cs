@@ -19,7 +19,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
 
     public StagedFilesTests(CommandApp app)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         _bed = new CommandBed(app.App);
         _store = app.App.Host.Services.GetRequiredService<IObjectStore>();
     }
@@ -30,7 +30,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         _outside.Dispose();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Folder_TravelsWithoutWhatIsIgnored_WhichIsNeverOverwritten()
     {
         _bed.Write(IgnoreFile.Name, "# logs\n*.log\n!keep.log\ncache/\n");
@@ -45,7 +45,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Equal(("new", "old"), (_bed.Read("run.log"), _bed.Read("run.log.~1~")));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Folder_AboveTheLimit_StaysBehind_AndANamedFileIsStoredOnce()
     {
@@ -62,7 +62,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Contains($", {ByteSize.Format(0)} new): renamed", second.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Outputs_ThatAreMissingOrUnnamed_AreReported_AndAnInputMayBeOne()
     {
@@ -81,7 +81,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Contains("required output 'out-0'", required.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Placeholders_NameTheFilesAndOutputsOfEachTask()
     {
         foreach (var name in (string[])["a_R1", "a_R2", "b_R1", "b_R2"])
@@ -94,7 +94,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Equal(("a_R1 a_R2 {a_R1.fq.gz}", "b_R1 b_R2 {b_R1.fq.gz}"), (_bed.Read("out/a/both"), _bed.Read("out/b/both")));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Output_OfParallelTasks_IsNotInterleaved()
     {
@@ -103,7 +103,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Matches(@"^(<(\d)\2>){3}$", run.Out);
     }
 
-    [SkippableTheory]
+    [Theory]
     [Trait("Tier", "Full")]
     [InlineData("exit 1", ExitCode.JobFailed)]
     [InlineData(": > $0; sleep 600", ExitCode.Interrupted)]
@@ -125,7 +125,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Equal(("done", "why"), (_bed.Read("all/out/1"), _bed.Read("all/failed-task-2/tool.log")));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Model_OfImages_GetsThePreprocessingOfAnImport()
     {
         File.Copy(Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Training", "Imported", "convolution.onnx"), _bed["a.onnx"]);
@@ -139,7 +139,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Equal("""["a","b","c"]""", data["label"]!["classes"]!.ToJsonString());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Model_ThatIsRejected_ComesBackWithItsWeights()
     {
         var run = await _bed.TryAsync("exec", "--onnx", "m.onnx", "--into", "m", "--", "sh", "-c", "echo x > m.onnx; echo w > m.onnx.data");
@@ -148,11 +148,11 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Equal("w\n", _bed.Read("m.onnx.data"));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Resume_RunsTheTasksWhoseProgramOrInputsHaveChanged()
     {
-        Skip.IfNot(ReadSet.IsTracked, "The temporary folder has no access times.");
+        Assert.SkipUnless(ReadSet.IsTracked, "The temporary folder has no access times.");
         await File.WriteAllTextAsync(_outside["tool"], $"#!/bin/sh\nprintf $1 >> {_outside["ran"]}; cat in/$1 $1.deck > $1.out");
         LocalFiles.SetMetadata(_outside["tool"], LocalFiles.Permissions, DateTime.UnixEpoch);
         foreach (var file in (string[])["in/a", "in/b", "in/c", "a.deck", "b.deck", "c.deck"])
@@ -177,7 +177,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         }
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Step_ReadsTheFilesOfEarlierSteps_AndARestartRunsOnlyWhatHasChanged()
     {
@@ -201,7 +201,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
         Assert.Equal("abb", await File.ReadAllTextAsync(_outside["ran"]));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Gang_AfterARestart_HasItsEarlierOutputs_AndStartsFromALocalCheckpointFile()
     {

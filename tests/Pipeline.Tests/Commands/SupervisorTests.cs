@@ -17,11 +17,11 @@ public sealed class SupervisorTests : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     public SupervisorTests() =>
-        Skip.IfNot(OperatingSystem.IsWindows() || File.Exists(ProcessTable.Program), $"{ProcessTable.Program} is not installed.");
+        Assert.SkipUnless(OperatingSystem.IsWindows() || File.Exists(ProcessTable.Program), $"{ProcessTable.Program} is not installed.");
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task Stop_AProgramWithAnOrphanAndAGrandchild_KillsAll()
     {
         using var scope = Scope(TimeSpan.FromMilliseconds(100));
@@ -34,7 +34,7 @@ public sealed class SupervisorTests : IDisposable
         await output.ReadToEndAsync().WaitAsync(s_timeout);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task KillLeftovers_OfAProgramThatHasExited_KillsItsOrphans()
     {
         using var scope = Scope(TimeSpan.Zero);
@@ -49,10 +49,10 @@ public sealed class SupervisorTests : IDisposable
         Assert.Equal(3, process.ExitCode);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stop_AProgramBehindAShell_LetsItSaveItsState()
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows has no SIGTERM.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM.");
         const string Program = "trap 'sleep 0.2; echo state > saved; exit' TERM; echo ready; while :; do sleep 0.1; done";
         using var scope = Scope(TimeSpan.FromMinutes(3));
         using var process = scope.Start(["sh", "-c", "sh -c \"$0\"; true", Program], _folder.Path);
@@ -63,10 +63,10 @@ public sealed class SupervisorTests : IDisposable
         Assert.Equal("state\n", await File.ReadAllTextAsync(_folder["saved"]));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Watchdog_WhenItsAppEnds_KillsTheGroupsThatRemain()
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows closes the job objects of a process itself.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows closes the job objects of a process itself.");
         using var scope = Scope(TimeSpan.Zero);
         using IChildProcess removed = Start(scope, "sleep 600", ""), remaining = Start(scope, "sleep 600 & wait", "");
         using (var watchdog = new GroupWatchdog())
@@ -81,7 +81,7 @@ public sealed class SupervisorTests : IDisposable
         Assert.False(removed.HasExited);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Start_WithAPipeAsInput_PassesItOn()
     {
         using var scope = Scope(TimeSpan.Zero);

@@ -8,7 +8,7 @@ namespace Pipeline.Tests.Governance;
 
 /// <summary>One list of the places that get a copy of a dataset's rows. A later policy and an erasure must both reach each.</summary>
 [Trait("Tier", "Full")]
-public sealed class CopiesTests : IAsyncLifetime, IDisposable
+public sealed class CopiesTests : IAsyncLifetime
 {
     private const string Email = "ida.marsh@example.org";
 
@@ -34,7 +34,7 @@ public sealed class CopiesTests : IAsyncLifetime, IDisposable
     private readonly HttpClient _http = new();
     private string _export = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _app.ServeAsync();
         _http.BaseAddress = new Uri(_app.Host.BaseAddress, "api/");
@@ -43,9 +43,11 @@ public sealed class CopiesTests : IAsyncLifetime, IDisposable
         await _app.RunAsync("upload", _app.Write("merged.csv", "id,email\n3,eve@example.org\n"), "merged");
     }
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose() => _http.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _http.Dispose();
+    }
 
     [Fact]
     public async Task Policy_SetLater_ReachesEveryCopy()

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Pipeline.Tests.Governance;
 
 /// <summary>After a random history and an erasure, each file with the person's address or name is where the report says.</summary>

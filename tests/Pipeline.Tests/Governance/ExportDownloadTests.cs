@@ -106,24 +106,17 @@ public sealed class ExportDownloadTests(TeamApp app) : IClassFixture<TeamApp>
     public async Task Grant_AfterTheExport_ClosesTheDownload(string closed)
     {
         // A grant on the connection would close the files of the other tests.
-        using var own = new TeamApp();
+        await using var own = new TeamApp();
         await own.InitializeAsync();
-        try
-        {
-            await own.RunAsync("operator", "create table wages as select 7 as amount");
-            await own.SendAsync("operator", "POST jobs?id=j", Accepted, SpecOf("wages", "wages.csv"));
-            await own.CompletedAsync("j");
+        await own.RunAsync("operator", "create table wages as select 7 as amount");
+        await own.SendAsync("operator", "POST jobs?id=j", Accepted, SpecOf("wages", "wages.csv"));
+        await own.CompletedAsync("j");
 
-            await own.RunAsync("operator", $"grant select on {closed} to submitter");
+        await own.RunAsync("operator", $"grant select on {closed} to submitter");
 
-            await own.SendAsync("analyst", "GET jobs/j/artifacts/wages.csv", Forbidden);
-            Assert.DoesNotContain("\"artifact\"", await own.SendAsync("analyst", "GET lineage", OK));
-            Assert.Equal("amount\r\n7\r\n", await own.SendAsync("submitter", "GET jobs/j/artifacts/wages.csv", OK));
-        }
-        finally
-        {
-            await own.DisposeAsync();
-        }
+        await own.SendAsync("analyst", "GET jobs/j/artifacts/wages.csv", Forbidden);
+        Assert.DoesNotContain("\"artifact\"", await own.SendAsync("analyst", "GET lineage", OK));
+        Assert.Equal("amount\r\n7\r\n", await own.SendAsync("submitter", "GET jobs/j/artifacts/wages.csv", OK));
     }
 
     private static string SpecOf(string source, string path) =>

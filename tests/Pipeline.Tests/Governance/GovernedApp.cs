@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Pipeline.Governance;
 using Pipeline.Tests.Cli;
@@ -16,7 +15,7 @@ public abstract class GovernedApp : IAsyncLifetime
 
     private protected HttpClient Http { get; } = new();
 
-    public virtual async Task InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         App.Settings["PipelineRegion"] = "westeurope";
         App.Settings["PipelineStreamCommitInterval"] = "0";
@@ -27,7 +26,7 @@ public abstract class GovernedApp : IAsyncLifetime
         Http.DefaultRequestHeaders.Add("x-functions-key", App.Host.FunctionKey);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Http.Dispose();
         await App.DisposeAsync();

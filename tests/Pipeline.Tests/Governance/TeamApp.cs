@@ -14,7 +14,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Governance;
 
 /// <summary>An app with users, the table <c>staff</c>, and the writable connection <c>lake</c>.</summary>
-public sealed class TeamApp : IAsyncLifetime, IDisposable
+public sealed class TeamApp : IAsyncLifetime
 {
     private readonly TemporaryFolder _lake = new();
     private readonly Dictionary<string, string> _keys = [];
@@ -23,7 +23,7 @@ public sealed class TeamApp : IAsyncLifetime, IDisposable
     /// <summary>The folder of the connection.</summary>
     internal string Lake => _lake.Path;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var settings = new Dictionary<string, string?>
         {
@@ -41,9 +41,11 @@ public sealed class TeamApp : IAsyncLifetime, IDisposable
         await RunAsync("operator", "create table staff as select 1 as id");
     }
 
-    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
-
-    public void Dispose() => _lake.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _lake.Dispose();
+    }
 
     internal T Get<T>() where T : notnull => _app.Host.Services.GetRequiredService<T>();
 

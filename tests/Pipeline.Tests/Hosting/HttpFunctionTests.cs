@@ -206,9 +206,9 @@ public sealed class HttpFunctionTests(HttpFunctionTests.Fixture fixture) : IClas
     {
         internal TestHost Host { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Host = await TestHost.StartAsync([typeof(HttpSamples)]);
+        public async ValueTask InitializeAsync() => Host = await TestHost.StartAsync([typeof(HttpSamples)]);
 
-        public async Task DisposeAsync() => await (Host?.DisposeAsync() ?? default);
+        public async ValueTask DisposeAsync() => await (Host?.DisposeAsync() ?? default);
     }
 
     /// <summary>So many zeros, without the memory.</summary>

@@ -74,8 +74,8 @@ public sealed class RoutePrecedenceTests(RoutePrecedenceTests.Fixture fixture) :
     {
         internal TestHost Host { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Host = await TestHost.StartAsync([typeof(Samples)]);
+        public async ValueTask InitializeAsync() => Host = await TestHost.StartAsync([typeof(Samples)]);
 
-        public async Task DisposeAsync() => await (Host?.DisposeAsync() ?? default);
+        public async ValueTask DisposeAsync() => await (Host?.DisposeAsync() ?? default);
     }
 }

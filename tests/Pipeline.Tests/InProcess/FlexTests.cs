@@ -13,14 +13,14 @@ public sealed class FlexTests : IAsyncLifetime
     private TestCluster _cluster = null!;
     private ClusterSession _session = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cluster = await TestCluster.StartFlexAsync(seed: 2);
         _session = new ClusterSession(_cluster);
         await _session.RunAsync("create table t (id int not null, n int)");
     }
 
-    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task SmallStatements_WithoutATaskInstance_EndAsTheirOrchestrationsLaterShow()

@@ -8,11 +8,11 @@ public sealed class SharedCluster : IAsyncLifetime
     /// <summary>The user <c>analyst</c>, who has no grants at first.</summary>
     internal ClusterSession Analyst { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Cluster = await TestCluster.StartAsync(seed: 1, hosts: 2);
         Analyst = new ClusterSession(Cluster, await Cluster.AddUserAsync("analyst", "analyst"));
     }
 
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
 }

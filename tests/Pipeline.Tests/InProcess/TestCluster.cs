@@ -117,11 +117,11 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Waits for work that may be waiting for the clock. Returns false if it still runs when every lease has expired.</summary>
     public async Task<bool> TrySkipWaitsAsync(Task work)
     {
-        await Task.WhenAny(work, Task.Delay(s_usualWait));
+        await work.CompletesWithinAsync(s_usualWait, TimeProvider.System);
         for (var skipped = TimeSpan.Zero; !work.IsCompleted && skipped < s_longestLease; skipped += s_skip)
         {
             Clock.Advance(s_skip);
-            await Task.WhenAny(work, Task.Delay(s_tick));
+            await work.CompletesWithinAsync(s_tick, TimeProvider.System);
         }
 
         return work.IsCompleted;

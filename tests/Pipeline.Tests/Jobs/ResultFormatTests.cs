@@ -74,7 +74,7 @@ public sealed class ResultFormatTests : IDisposable
         var lines = Encoding.UTF8.GetString(await WriteAsync("select range as n, 'ü' as n, 'inf'::float as f from range(3)", ResultFormat.Jsonl)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
         Assert.Equal(3, lines.Length);
-        Assert.Equal("""{"n":2,"n_1":"ü","f":"Infinity"}""", JsonDocument.Parse(lines[2]).RootElement.GetRawText());
+        Assert.Equal("""{"n":2,"n_1":"ü","f":"Infinity"}""", JsonElement.Parse(lines[2]).GetRawText());
     }
 
     [Fact]

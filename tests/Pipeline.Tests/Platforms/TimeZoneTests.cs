@@ -56,10 +56,10 @@ public sealed class TimeZoneTests
         Assert.Equal(expected, $"{Text(first)} {Text(schedule.Next(first))}");
     }
 
-    [SkippableFact]
+    [Fact]
     public void Next_NearClockChanges_EqualsCronosWithTheSystemsZones()
     {
-        Skip.IfNot(TimeZoneInfo.TryFindSystemTimeZoneById(s_zones[0], out _), "This system has no IANA time zones to compare with.");
+        Assert.SkipUnless(TimeZoneInfo.TryFindSystemTimeZoneById(s_zones[0], out _), "This system has no IANA time zones to compare with.");
         var random = new Random(TestTier.Seed(76));
         for (var round = 0; round < TestTier.Count(gate: 3_000, inLongRun: 100_000); round++)
         {

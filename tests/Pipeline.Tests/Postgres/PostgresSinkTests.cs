@@ -17,7 +17,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         CREATE TABLE totals (id integer PRIMARY KEY, n integer CHECK (n >= 0), code text UNIQUE); CREATE TABLE keyless (id integer)
         """;
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_RunTwice_UpsertsOnceAndKeepsOtherRowsAndColumns()
     {
         const string Table = "\"My; \"\"Totals\"";
@@ -41,7 +41,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Equal(versions, database.Run($"SELECT xmin::text || ctid::text FROM {Table} ORDER BY 1"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_OverExistingKeys_UsesNoSequenceValuesAndNeedsNoOtherColumns()
     {
         database.Run("""
@@ -61,7 +61,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Equal(["60 4"], database.Run("SELECT sum(n) || ' ' || count(*) FROM named WHERE name = 'kept'"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upserts_OnOneConnection_ReuseAnEmptiedStagingTableUntilATypeChanges()
     {
         const string Staging = "SELECT attrelid FROM pg_attribute JOIN pg_class c ON c.oid = attrelid "
@@ -80,7 +80,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Equal(["xxxx"], database.Run("SELECT string_agg(reused, '') FROM staged"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("least(i, 2) as id, 1 as n", "Several rows have the key (\"id\") = (2)")]
     [InlineData("nullif(i, 3) as id, 1 as n", "A row has a null in the key")]
     [InlineData("i as id, 2 - i as n", "violates check constraint \"totals_n_check\" (SQLSTATE 23514")]
@@ -97,7 +97,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Empty(database.Run("SELECT id FROM totals"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("i as id", """ "postgres": "dbb", "table": "totals" """, "There is no PostgreSQL connection 'dbb'.")]
     [InlineData("i as id", """ "postgres": "Password=x", "table": "totals" """, "Must be the NAME of a setting")]
     [InlineData("i as id", """ "postgres": "db", "table": "total" """, "no user table or view 'total'")]
@@ -116,7 +116,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Contains(expected, fault.Detail, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_WhoseConnectionIsLostFourTimes_IsRetriedUntilItSucceeds()
     {
         database.Run($"""
@@ -137,7 +137,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Equal(["4 5"], database.Run("SELECT count(*) || ' ' || (SELECT last_value FROM attempts) FROM totals"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stream_OverATableThatChanges_UpsertsAndDeletes()
     {
         database.Run("CREATE TABLE shops (shop text PRIMARY KEY, qty bigint)");
@@ -156,7 +156,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.NotEmpty(host.Uses);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Stream_WithSeveralEventsOfAKey_KeepsTheLast()
     {
         database.Run("CREATE TABLE latest (id bigint PRIMARY KEY, qty bigint)");
@@ -169,7 +169,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Equal(["(1,3)", "(2,4)"], database.Run("SELECT t::text FROM latest t ORDER BY 1"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("id", "absent", "no user table or view 'absent'")]
     [InlineData("id", "keyless", "has no primary key")]
     [InlineData("id, qty", "totals", "has no column 'qty'")]
@@ -190,7 +190,7 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
             (await host.Streams.PutAsync("s", System.Text.Encoding.UTF8.GetBytes(spec), isTrial: true, default)).View.Warnings;
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Output_OfAHostThatLostItsPartition_IsRolledBack()
     {
         database.Run(Targets);

@@ -17,7 +17,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
         CREATE OR REPLACE VIEW all_orders AS SELECT * FROM orders
         """;
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("db:orders?partitions=4")]
     [InlineData("db:public.orders?partitionColumn=shop&partitions=4")]
     [InlineData("db:orders?partitionColumn=Odd \"name&partitions=4")]
@@ -36,7 +36,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
         Assert.All(scans, read => Assert.InRange(read, 800, 1_500));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_JoinedWithADataset_GivesTheServersOwnResult()
     {
         database.Run(Orders);
@@ -52,7 +52,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
         Assert.Equal(database.Run("SELECT shop || '|' || sum(amount) FROM orders WHERE shop % 10 = 3 GROUP BY shop ORDER BY shop"), rows);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("db:orders")]
     [InlineData("db:orders?partitionColumn=shop&partitions=2")]
     [InlineData("db:all_orders")]
@@ -78,7 +78,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
         Assert.All(sums, sum => Assert.InRange(sum, 1, 6_000_000));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Values_OfEveryType_AreReadAndWrittenBackExactly()
     {
         (string Type, string Read, string[] Values)[] columns =
@@ -129,7 +129,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
                 "select c18::timestamp, octet_length(c11), c20[3], c19::varchar, (select count(c8) from t) from t where id = 0")));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_OverPaddedAndPlainNumericColumns_ComputesAsTheServerDoes()
     {
         database.Run("""
@@ -145,7 +145,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
             StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("p", "Column 'p' of the PostgreSQL table \"public\".\"odd\" has the unsupported type point.")]
     [InlineData("fine", "Column 'fine' has a value that does not fit DECIMAL(38,18).")]
     [InlineData("nan", "Column 'nan' has a value that does not fit DECIMAL(5,2).")]
@@ -165,7 +165,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
             error ?? "none", await bed.ErrorAsync(Spec("db:odd", $"select {select} from t")) ?? "none", StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("db:order", "no user table or view 'order'")]
     [InlineData("db:pg_catalog.pg_class", "no user table or view")]
     [InlineData("db:orders where false", "PostgreSQL")]
@@ -184,7 +184,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
         Assert.Contains(expected, fault.Detail, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("Password=hunter2", "28P01")]
     [InlineData("hunter2=x", "is not a valid connection string")]
     public async Task Connection_ThatIsWrong_IsReportedWithoutItsSecret(string suffix, string expected)
@@ -197,7 +197,7 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
         Assert.DoesNotContain("hunter2", fault.Detail, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Table_AlteredAfterPlanning_FailsTheJob()
     {
         database.Run("CREATE TABLE altered AS SELECT 1.5::numeric(5, 1) AS a");

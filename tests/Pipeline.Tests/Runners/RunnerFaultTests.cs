@@ -4,7 +4,7 @@ namespace Pipeline.Tests.Runners;
 
 /// <summary>Whatever happens to its runners, a job completes, and the outputs of exactly one run of each task count.</summary>
 [Trait("Tier", "Full")]
-public sealed class RunnerFaultTests(Xunit.Abstractions.ITestOutputHelper output)
+public sealed class RunnerFaultTests(ITestOutputHelper output)
 {
     private const int Tasks = 24;
     private const int Runners = 3;
@@ -14,7 +14,7 @@ public sealed class RunnerFaultTests(Xunit.Abstractions.ITestOutputHelper output
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(TestTier.Seed(1), TestTier.Count(gate: 2, inLongRun: 12))];
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Seeds))]
     public async Task Job_WithKilledAndCutOffRunners_CountsEachTaskOnce(int seed)
     {
@@ -86,7 +86,7 @@ public sealed class RunnerFaultTests(Xunit.Abstractions.ITestOutputHelper output
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Result_WhoseWriteLandsAfterTheRepeat_DoesNotCount()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -111,7 +111,7 @@ public sealed class RunnerFaultTests(Xunit.Abstractions.ITestOutputHelper output
         Assert.Equal(["repeat"], await app.RowsAsync("query", "from counted"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("offers/")]
     [InlineData("queues/")]
     public async Task Offer_WhoseBlobIsLost_IsRestoredByTheNextCheck(string folder)
@@ -127,7 +127,7 @@ public sealed class RunnerFaultTests(Xunit.Abstractions.ITestOutputHelper output
         await app.CompleteAsync(id, TimeSpan.FromSeconds(2));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("DELETE", "/open_")]
     [InlineData("PUT", "/taken_")]
     public async Task Task_ThatARunnerIsTaking_CountsAtMostOnceForAScaler(string method, string entry)

@@ -30,7 +30,7 @@ internal sealed class RunnerFixture : IAsyncDisposable
     public static async Task<RunnerFixture> StartAsync(
         int seed = 2, Action<IServiceCollection>? configure = null, params string[] poolOptions)
     {
-        Skip.If(OperatingSystem.IsWindows(), "The programs are shell scripts.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The programs are shell scripts.");
         var app = new RunnerFixture(await TestCluster.StartFlexAsync(seed, configure));
         app.Token = (await app.RunAsync(["pools", "add", "lab", "--label", "gpu", "--region", "westeurope", .. poolOptions])).Out.Trim();
         return app;

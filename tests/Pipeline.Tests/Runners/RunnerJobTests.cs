@@ -10,7 +10,7 @@ public sealed class RunnerJobTests
 {
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(5);
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_WithTheThreeCommands_ReturnsOutputLogsRowsAndLargeFiles()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -42,7 +42,7 @@ public sealed class RunnerJobTests
         Assert.Equal(["lab,gpu,westeurope,operators,0,0,0"], await app.RowsAsync("pools"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_WithoutARunner_SaysForWhichLabelsItWaits_AndNoInstanceWaits()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -65,7 +65,7 @@ public sealed class RunnerJobTests
         await app.CompleteAsync(id);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Task_ThatTakesADay_KeepsItsLease_AndItsHistoryStaysShort()
     {
         await using var app = await RunnerFixture.StartAsync(poolOptions: ["--lease", "1h"]);
@@ -85,7 +85,7 @@ public sealed class RunnerJobTests
         Assert.InRange((await app.Cluster.Hub.GetHistoryAsync(id, default))!.Count, 1, 500);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("killed")]
     [InlineData("cut off")]
     [InlineData("stopped")]
@@ -112,7 +112,7 @@ public sealed class RunnerJobTests
             (await app.RunAsync("logs", id)).Out);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Runner_CutOffForItsWholeLease_KillsItsProgramAndDeletesItsFiles()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -130,7 +130,7 @@ public sealed class RunnerJobTests
         Assert.False(Directory.Exists($"/proc/{began[0]}"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Cancel_StopsTheProgram_KeepsItsFiles_AndWithdrawsTheWaitingTasks()
     {
         await using var app = await RunnerFixture.StartAsync(poolOptions: ["--lease", "1h"]);
@@ -149,7 +149,7 @@ public sealed class RunnerJobTests
         Assert.Single(await File.ReadAllLinesAsync(app["began"]));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Job_WhoseFirstTaskFails_WithdrawsTheOthers_AndShowsTheProgramsError()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -162,7 +162,7 @@ public sealed class RunnerJobTests
         Assert.Empty(app.Leftovers());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Runner_WithAListOfPrograms_RejectsOthers()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -174,7 +174,7 @@ public sealed class RunnerJobTests
         Assert.False(File.Exists(app["ran"]));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Task_ThatKillsEachRunner_FailsItsJobAtLast()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -189,7 +189,7 @@ public sealed class RunnerJobTests
         Assert.Empty(app.Leftovers());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Table_WithDeletedRows_ReachesTheProgramWithoutThem()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -204,7 +204,7 @@ public sealed class RunnerJobTests
         Assert.Equal(["0", "1", "2"], await app.RowsAsync("query", "from copied order by n"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Workflow_WithStepsOnARunner_PassesTheirFilesOn()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -223,7 +223,7 @@ public sealed class RunnerJobTests
         Assert.Equal(["7"], await app.RowsAsync("query", "from loaded"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Commands_WithBadInput_SayWhatToDo()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -254,7 +254,7 @@ public sealed class RunnerJobTests
         Assert.Contains("cannot run a job in your folder", (await app.TrySubmitAsync("true", """, "inPlace": true""")).Body);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Jobs_ThatNoRunnerCanTake_AreCountedAndExplained()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -279,7 +279,7 @@ public sealed class RunnerJobTests
         await Poll.UntilAsync(() => client.ListPoolsAsync(default), pools => pools[0].Waiting == 2, app.Advancing(s_step));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Program_ThatTheRunnerLacks_NamesTheRunnerAndItsPath()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -292,7 +292,7 @@ public sealed class RunnerJobTests
         Assert.Contains("the runner's PATH", job.Error.Advice);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Task_HasAShortTemporaryFolder_ThatIsDeletedWithIt()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -306,7 +306,7 @@ public sealed class RunnerJobTests
         Assert.InRange(folder.Length - Path.GetTempPath().Length, 1, 20);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Runner_WithTheNameOfALiveOne_Exits_ButReplacesAKilledOne()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -326,7 +326,7 @@ public sealed class RunnerJobTests
         Assert.False(restarted.Ended.IsCompleted);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exec_ThatIsCancelledWhileItWaits_OffersNoFiles()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -339,7 +339,7 @@ public sealed class RunnerJobTests
         Assert.DoesNotContain("--files", (await exec).Error);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Rotate_DuringATask_OffersItAgainAtOnce_AndSaysWhy()
     {
         await using var app = await RunnerFixture.StartAsync(poolOptions: ["--lease", "1h"]);
@@ -354,7 +354,7 @@ public sealed class RunnerJobTests
         Assert.Contains("runner scripted of pool lab has ended: the pool has a new token.", (await app.RunAsync("logs", id)).Out);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Runner_ThatIsStoppedWhileTheAppIsAway_DoesNotWaitForItsLease()
     {
         await using var app = await RunnerFixture.StartAsync(poolOptions: ["--lease", "1h"]);

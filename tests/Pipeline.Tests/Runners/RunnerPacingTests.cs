@@ -21,7 +21,7 @@ public sealed class RunnerPacingTests
     private const double Write = 0.05 / 10_000;
     private const double Read = 0.004 / 10_000;
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task TenIdleRunners_OnAzure_CostUnderTenDollarsAMonth(bool reachesStorage)
@@ -46,7 +46,7 @@ public sealed class RunnerPacingTests
         Assert.True(Repository.Read(Guide).Contains(row, StringComparison.Ordinal), $"The guide lacks the row {row}");
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Runner_ThatHasBackedOff_StartsATaskWithinFiveSeconds(bool isBilled)

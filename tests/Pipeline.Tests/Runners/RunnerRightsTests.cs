@@ -18,7 +18,7 @@ public sealed class RunnerRightsTests
         s_delete = HttpMethod.Delete;
     private static readonly byte[] s_done = RunnerClient.Format(new TaskEnd(TaskOutcome.Completed, """{"done":1}"""));
 
-    [SkippableFact]
+    [Fact]
     public async Task TaskToken_ReadsOnlyItsPinnedInputs_AndWritesOnlyItsOwnOutputs()
     {
         await using var app = await StartWithTablesAsync();
@@ -67,7 +67,7 @@ public sealed class RunnerRightsTests
         Assert.Contains(PoolRules.ScopeRule, await AuditAsync(app));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("expired")]
     [InlineData("removed")]
     [InlineData("rotated")]
@@ -102,7 +102,7 @@ public sealed class RunnerRightsTests
             Assert.Equal(Unauthorized, (await Assert.ThrowsAsync<RunnerRejectedException>(runner.PollAsync)).Status);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Pool_ThatIsRemoved_EndsItsRunner_AndFailsTheJobThatWaitsForIt()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -117,7 +117,7 @@ public sealed class RunnerRightsTests
         Assert.Empty(app.Leftovers());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Tokens_OpenNoOtherRoute_AndARunnerDeclaresNothing()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -148,7 +148,7 @@ public sealed class RunnerRightsTests
         Assert.DoesNotContain(app.Token, Encoding.UTF8.GetString(stored));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Pool_RunsOnlyTheJobsOfItsUsers_WhoGainNoRightOnTheApp()
     {
         await using var app = await RunnerFixture.StartAsync();
@@ -169,7 +169,7 @@ public sealed class RunnerRightsTests
         Assert.Contains(PoolRules.UsersRule, await runner.ExpectAsync(Forbidden, task, s_post, "renew"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Task_ReadsWithTheGrantsOfItsOwner_WhomTheAuditLogNames()
     {
         await using var app = await StartWithTablesAsync("--user", "public");
@@ -194,7 +194,7 @@ public sealed class RunnerRightsTests
             records, line => Assert.True(line.Contains("user:anna") && line.Contains(id) && line.Contains("datasets/patients"), line));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Residency_IsJudgedByThePoolsRegion_AtSubmission_AtTheLease_AndAtEachRead()
     {
         await using var app = await StartWithTablesAsync();
@@ -225,7 +225,7 @@ public sealed class RunnerRightsTests
         Assert.DoesNotContain("Ada", JsonSerializer.Serialize(await app.Cluster.Hub.GetHistoryAsync(task.JobId, default)));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task ErasureReport_NamesThePoolsThatHadTasks_AlsoRemovedOnes()
     {
         await using var app = await StartWithTablesAsync();
@@ -241,7 +241,7 @@ public sealed class RunnerRightsTests
         Assert.DoesNotContain("unused", report);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Checkpoint_ThatNamesAnotherJobsBlob_IsNeitherCopiedNorServed()
     {
         await using var app = await RunnerFixture.StartAsync();

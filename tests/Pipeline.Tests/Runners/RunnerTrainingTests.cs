@@ -12,7 +12,7 @@ public sealed class RunnerTrainingTests
     private const string Network =
         """ "epochs": 3, "batchSize": 64, "model": { "layers": [{ "type": "linear", "units": 8 }, "relu", "linear"] } """;
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(Network, "", 1)]
     [InlineData(Network, """, "workers": 2""", 2)]
     [InlineData(""" "model": "trees" """, "", 1)]
@@ -32,7 +32,7 @@ public sealed class RunnerTrainingTests
         Assert.Empty(app.Leftovers());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Training_WaitsForARunner_AndSurvivesOneThatIsKilled()
     {
         await using var app = await StartAsync();
@@ -56,7 +56,7 @@ public sealed class RunnerTrainingTests
         Assert.Equal(await WeightsAsync(app, "own"), await WeightsAsync(app, "placed"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Train_WithRequires_RunsOnARunner()
     {
         await using var app = await StartAsync();
@@ -67,7 +67,7 @@ public sealed class RunnerTrainingTests
         Assert.Contains(runner.Lines, line => line.EndsWith(": started.", StringComparison.Ordinal));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Training_BetweenTwoRounds_ShowsAWaitOnlyIfItLasts()
     {
         await using var app = await StartAsync();
@@ -83,7 +83,7 @@ public sealed class RunnerTrainingTests
         await app.WaitAsync(id, job => job.Progress?.Note == "waiting for a runner with the label gpu", TimeSpan.FromSeconds(5));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Training_WhoseWorkerFailsOnARunner_ShowsThatError()
     {
         await using var app = await StartAsync();
@@ -96,7 +96,7 @@ public sealed class RunnerTrainingTests
         Assert.Empty(app.Leftovers());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task WorkerToken_ReadsThePreparedSamples_ButNeitherTheTableNorAnotherJob()
     {
         await using var app = await StartAsync();

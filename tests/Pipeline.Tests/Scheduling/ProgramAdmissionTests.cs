@@ -8,7 +8,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Scheduling;
 
 /// <summary>Instances that share only a store, as on Azure. They have eight slots together.</summary>
-public sealed class ProgramAdmissionTests : IAsyncLifetime, IDisposable
+public sealed class ProgramAdmissionTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
@@ -17,15 +17,13 @@ public sealed class ProgramAdmissionTests : IAsyncLifetime, IDisposable
 
     private DirectoryObjectStore Store => field ??= new DirectoryObjectStore(_folder.Path, _time);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        while (_running.Count > 0)
-            await EndOldestAsync();
+        await EndAllAsync();
+        _folder.Dispose();
     }
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Programs_LeaveSlotsFree_AndFreedOnesGoToTheUserWithFewer()
@@ -59,13 +57,19 @@ public sealed class ProgramAdmissionTests : IAsyncLifetime, IDisposable
         Assert.Equal("waiting for 4 cores", await AskAsync("ben", 4, instance));
         Assert.NotNull(await AskAsync("anna", 1, instance));
         Assert.Null(await AskAsync("cleo", 0, instance));
-        await DisposeAsync();
+        await EndAllAsync();
 
         _time.Advance(TimeSpan.FromHours(1));
 
         Assert.Null(await AskAsync("anna", 4, instance));
         await EndOldestAsync();
         Assert.Empty(await new SlotLedger(Store, _time).Jobs.ReadAsync(default));
+    }
+
+    private async Task EndAllAsync()
+    {
+        while (_running.Count > 0)
+            await EndOldestAsync();
     }
 
     // What the task waits for; null if it runs now.

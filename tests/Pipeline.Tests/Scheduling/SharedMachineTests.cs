@@ -11,13 +11,13 @@ public sealed class SharedMachineTests : IClassFixture<CommandApp>, IDisposable
 
     public SharedMachineTests(CommandApp app)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         _bed = new CommandBed(app.App);
     }
 
     public void Dispose() => _bed.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task QueryAndProgram_BesideADayLongArrayJob_Complete()
     {
         var array = await StartSleepersAsync(""" "each": { "count": 1000 }, "parallel": 1000 """);
@@ -29,7 +29,7 @@ public sealed class SharedMachineTests : IClassFixture<CommandApp>, IDisposable
         Assert.Equal(["1"], rows);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Jobs_ThatNeedAllCores_SayThatTheyWait_AndRunByPriority()
     {
@@ -53,7 +53,7 @@ public sealed class SharedMachineTests : IClassFixture<CommandApp>, IDisposable
         Assert.InRange(double.Parse(seconds, CultureInfo.InvariantCulture), 0, 60);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("--cpus", "4096", "Lower 'cpus'")]
     [InlineData("--memory", "60TB", "Lower 'memory'")]
     [InlineData("--priority", "-101", "-100")]
@@ -65,7 +65,7 @@ public sealed class SharedMachineTests : IClassFixture<CommandApp>, IDisposable
         Assert.Contains(says, run.Error, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Commands_ThatOnlyLook_StartNoProgram_UntilTheJobIsWatched()
     {

@@ -9,7 +9,6 @@ using Pipeline.Simulation.Running;
 using Pipeline.Storage;
 using Pipeline.Tests.Jobs;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Simulation;
 

@@ -149,13 +149,13 @@ public sealed class SimulationClusterTests(SimulationClusterTests.Fixture fixtur
     {
         internal TestCluster Cluster { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(seed: 1, slots: 16, configure: services =>
+        public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(seed: 1, slots: 16, configure: services =>
         {
             services.AddSingleton<ProgramDefinition>(new CollectivesDefinition(usesAll: false));
             services.AddSingleton<IExchangeTransport>(new UnusableTransport());
         });
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
     }
 
     private sealed class UnusableTransport : IExchangeTransport

@@ -92,10 +92,10 @@ public sealed class ConnectedFolderTests : IDisposable
         Assert.Contains("'lake:db/t'", await _app.RejectionAsync($"from 'lake:{glob}'"), StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Keys_WithColons_AreRead()
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows has no such names.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no such names.");
         WriteParquet("t/at=08:00/a:1.parquet", "t/at=09%3A00/b.parquet", "t/at=08/00/c.parquet");
 
         Assert.Equal("1,08:00 2,09:00 3,08", await _app.SqlAsync("from 'lake:t'"));

@@ -102,10 +102,10 @@ public sealed class DirectoryObjectStoreTests : ObjectStoreContract, IDisposable
         Assert.True(File.Exists(living));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_DiskFull_SaysSoAndLeavesTheOldVersion()
     {
-        Skip.IfNot(File.Exists("/dev/full"), "this system has no /dev/full to stand for a full disk");
+        Assert.SkipUnless(File.Exists("/dev/full"), "this system has no /dev/full to stand for a full disk");
         var old = await WriteAsync("a", "old");
         var store = new DirectoryObjectStore(_folder.Path)
         {
@@ -120,10 +120,10 @@ public sealed class DirectoryObjectStoreTests : ObjectStoreContract, IDisposable
         Assert.Equal(old, await Store.FindAsync(Container, "a", s_ct));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Write_DiskReadOnly_SaysSoAndThatItMayPass()
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows numbers its errors differently");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows numbers its errors differently");
         const int ReadOnlyFileSystem = 30;
         var store = new DirectoryObjectStore(_folder.Path) { CreateFile = _ => throw new IOException("Read-only file system", ReadOnlyFileSystem) };
 
@@ -205,10 +205,10 @@ public sealed class DirectoryObjectStoreTests : ObjectStoreContract, IDisposable
         Assert.Empty(await ListAsync(""));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task List_LinkedFolder_ShowsItsFilesAndFollowsNoCircle()
     {
-        Skip.If(OperatingSystem.IsWindows(), "links need a privilege on Windows");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "links need a privilege on Windows");
         using var elsewhere = new TemporaryFolder();
         await File.WriteAllTextAsync(elsewhere["part.parquet"], "12345");
         Directory.CreateSymbolicLink(elsewhere["back"], elsewhere.Path);

@@ -42,7 +42,7 @@ public sealed class PartitionFolderTests : IDisposable
         session.Confine();
 
         var rows = await session.ReadRowsAsync("SELECT concat(id, '|', month, '|', coalesce(place, 'nothing')) FROM t ORDER BY id", [new("r", "VARCHAR")], 100, default);
-        Assert.Equal(expected, rows.Rows.Select(r => System.Text.Json.JsonDocument.Parse(r).RootElement[0].GetString()));
+        Assert.Equal(expected, rows.Rows.Select(r => System.Text.Json.JsonElement.Parse(r)[0].GetString()));
         Assert.Equal(areInFolders ? s_places.Length - 1 : 0, files.Count(f => f.HasPartitionFolders));
     }
 }

@@ -100,10 +100,10 @@ public sealed class TaskFolderTests : IDisposable
         Assert.True(Directory.Exists(TaskFolder.CreateIn(home).Path));
     }
 
-    [SkippableFact]
+    [Fact]
     public void Create_TemporaryFolderTidiedUpMeanwhile_IsForItsUserOnlyAndNoLeftover()
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows does not delete what is open");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows does not delete what is open");
         using var home = new ProcessFolder(_parent.Path);
         Directory.Delete(Path.GetDirectoryName(TaskFolder.CreateIn(home).Path)!, recursive: true);
 
@@ -127,10 +127,10 @@ public sealed class TaskFolderTests : IDisposable
             }
         });
 
-    [SkippableFact]
+    [Fact]
     public void Start_Folder_IsForItsUserOnly()
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows has other rights");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has other rights");
         using var home = new ProcessFolder(_parent.Path);
 
         AssertForItsUserOnly(TaskFolder.CreateIn(home));

@@ -6,11 +6,11 @@ using static System.Net.HttpStatusCode;
 namespace Pipeline.Tests.Training;
 
 /// <summary>An app with the tables <c>claims</c> and <c>later</c>, and the model <c>fraud</c> of a rare class.</summary>
-public sealed class ClaimsApp : IAsyncLifetime, IDisposable
+public sealed class ClaimsApp : IAsyncLifetime
 {
     internal TeamApp Team { get; } = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Team.InitializeAsync();
         await Team.RunAsync("operator", $"create table claims as {Rows(0, 1_200)}");
@@ -18,9 +18,7 @@ public sealed class ClaimsApp : IAsyncLifetime, IDisposable
         Assert.Null((await RunAsync(Training("fraud", """, "threshold": "f1" """))).Error);
     }
 
-    public Task DisposeAsync() => Team.DisposeAsync();
-
-    public void Dispose() => Team.Dispose();
+    public async ValueTask DisposeAsync() => await Team.DisposeAsync();
 
     internal static string Training(
         string name, string more = "", string label = "status", string features = """ "amount", "age", "size" """) => $$"""

@@ -3,7 +3,6 @@ using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Jobs;
 using Pipeline.Training;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Training;
 

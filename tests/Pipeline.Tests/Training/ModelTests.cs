@@ -233,7 +233,7 @@ public sealed class ModelTests : IDisposable
 
     private Task<PredictionAnswer> PredictAsync(string body) => _training.Get<PredictionService>().PredictAsync("moons", null, Body(body), s_ct);
 
-    private static JsonElement Body(string json) => JsonDocument.Parse(json).RootElement;
+    private static JsonElement Body(string json) => JsonElement.Parse(json);
 
     private async Task<byte[]> ReadAsync(string path)
     {

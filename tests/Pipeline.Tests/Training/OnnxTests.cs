@@ -18,7 +18,7 @@ public sealed class OnnxTests : IDisposable
 
     public void Dispose() => _training.Dispose();
 
-    public static TheoryData<string> Networks => [.. ((IEnumerable<object[]>)NetworkBuilderTests.Networks).Select(row => (string)row[0]), "\"lenet\"", "\"resnet-small\""];
+    public static TheoryData<string> Networks => [.. NetworkBuilderTests.Networks, "\"lenet\"", "\"resnet-small\""];
 
     [Theory]
     [MemberData(nameof(Networks))]
@@ -89,7 +89,7 @@ public sealed class OnnxTests : IDisposable
             { "kind": "training", "name": "times", "data": { "dataset": "times", "features": ["value"], "label": "label", "validation": 0.2 },
               "model": "logistic", "loss": "mse", "batchSize": 100, "epochs": 1 }
             """);
-        var answer = await _training.Get<PredictionService>().PredictAsync("times", null, JsonDocument.Parse("""{ "value": 1700006000 }""").RootElement, s_ct);
+        var answer = await _training.Get<PredictionService>().PredictAsync("times", null, JsonElement.Parse("""{ "value": 1700006000 }"""), s_ct);
 
         using var session = new InferenceSession(await _training.Store.ReadAllAsync("models", "times/1/model.onnx", s_ct));
         using var outputs = session.Run([NamedOnnxValue.CreateFromTensor("value", new DenseTensor<double>(new[] { 1.700006e9 }, [1]))]);

@@ -5,15 +5,15 @@ public sealed class PublishedMoons : IAsyncLifetime
 {
     internal LocalTraining Training { get; } = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Training.WriteMoons();
         await Training.PublishAsync(MoonSpec.Of(epochs: 1));
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Training.Dispose();
-        return Task.CompletedTask;
+        return ValueTask.CompletedTask;
     }
 }

@@ -44,7 +44,7 @@ public sealed class TrainingProgramTests : IDisposable
     public async Task Publish_ATrainedProgram_AnswersWhereItIsRegistered()
     {
         var (job, published) = await _training.PublishAsync(Spec(""", "strategy": "federated", "workers": 2 """));
-        var row = JsonDocument.Parse("""{ "x": -0.5, "y": 1.0 }""").RootElement;
+        var row = JsonElement.Parse("""{ "x": -0.5, "y": 1.0 }""");
 
         Assert.NotNull(Assert.Single((await _training.Get<PredictionService>().PredictAsync("moons", null, row, s_ct)).Predictions).Label);
         Assert.DoesNotContain(published.Artifacts, a => a.EndsWith(".onnx", StringComparison.Ordinal));

@@ -92,33 +92,26 @@ public sealed class LongRequestTests(WholeApp app) : IClassFixture<WholeApp>
     [Fact]
     public async Task Upload_BeyondTheLimit_WaitsUnreadWhileOtherRequestsAreServed()
     {
-        using var limited = new WholeApp { Settings = new Dictionary<string, string?> { [UploadGate.Setting] = "1" } };
+        await using var limited = new WholeApp { Settings = new Dictionary<string, string?> { [UploadGate.Setting] = "1" } };
         await limited.InitializeAsync();
-        try
+        // A client that expects 100 Continue sends its body when the app begins to read it.
+        using var http = new HttpClient(new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromMinutes(5) })
         {
-            // A client that expects 100 Continue sends its body when the app begins to read it.
-            using var http = new HttpClient(new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromMinutes(5) })
-            {
-                BaseAddress = limited.Host.BaseAddress,
-                Timeout = TimeSpan.FromMinutes(5),
-                DefaultRequestHeaders = { { "x-functions-key", limited.Host.FunctionKey }, { "Expect", "100-continue" } },
-            };
-            using HeldContent first = new(), second = new();
-            var firstResponse = http.PutAsync(new Uri("api/datasets/one/files/a.csv", UriKind.Relative), first);
-            await first.Started.Task.WaitAsync(TimeSpan.FromMinutes(2));
-            var secondResponse = http.PutAsync(new Uri("api/datasets/two/files/a.csv", UriKind.Relative), second);
-            second.Released.SetResult();
-            for (var i = 0; i < 10; i++)
-                await http.GetStringAsync(new Uri("api/datasets", UriKind.Relative));
+            BaseAddress = limited.Host.BaseAddress,
+            Timeout = TimeSpan.FromMinutes(5),
+            DefaultRequestHeaders = { { "x-functions-key", limited.Host.FunctionKey }, { "Expect", "100-continue" } },
+        };
+        using HeldContent first = new(), second = new();
+        var firstResponse = http.PutAsync(new Uri("api/datasets/one/files/a.csv", UriKind.Relative), first);
+        await first.Started.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        var secondResponse = http.PutAsync(new Uri("api/datasets/two/files/a.csv", UriKind.Relative), second);
+        second.Released.SetResult();
+        for (var i = 0; i < 10; i++)
+            await http.GetStringAsync(new Uri("api/datasets", UriKind.Relative));
 
-            Assert.False(second.Started.Task.IsCompleted);
-            first.Released.SetResult();
-            Assert.All(await Task.WhenAll(firstResponse, secondResponse), one => Assert.Equal(HttpStatusCode.Created, one.StatusCode));
-        }
-        finally
-        {
-            await limited.DisposeAsync();
-        }
+        Assert.False(second.Started.Task.IsCompleted);
+        first.Released.SetResult();
+        Assert.All(await Task.WhenAll(firstResponse, secondResponse), one => Assert.Equal(HttpStatusCode.Created, one.StatusCode));
     }
 
     private static byte[] Parquet()

@@ -15,7 +15,7 @@ internal static class MemorySampler
         var peak = 0L;
         for (var pause = FirstPauseMilliseconds; !exit.IsCompleted; pause = Math.Min(pause * 3 / 2, MaxPauseMilliseconds))
         {
-            if (await Task.WhenAny(exit, Task.Delay(pause)) == exit)
+            if (await exit.CompletesWithinAsync(TimeSpan.FromMilliseconds(pause), TimeProvider.System))
                 break;
             peak = Math.Max(peak, Sample(process.Id));
         }

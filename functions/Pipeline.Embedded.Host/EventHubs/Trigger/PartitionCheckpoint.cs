@@ -111,7 +111,7 @@ internal sealed class PartitionCheckpoint
             }
 
             var pause = await TryWriteAsync(latest) ? s_pause : s_pauseAfterFailure;
-            await Task.WhenAny(Task.Delay(pause, _time), _ending.Task);
+            await _ending.Task.CompletesWithinAsync(pause, _time);
         }
     }
 

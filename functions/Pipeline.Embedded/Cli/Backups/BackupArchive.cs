@@ -84,7 +84,7 @@ internal static class BackupArchive
             using (var from = (zip.GetEntry(file.Path) ?? throw new InvalidDataException($"'{shown}' is missing.")).Open())
             using (var to = IsSecret(file.Path) ? OwnerOnly.CreateFile(path) : new FileStream(path, FileMode.CreateNew))
             {
-                if (Copy(from, to, file.Length, ct) != file.Sha256)
+                if (!CopiesIntact(from, to, file, ct))
                     throw new InvalidDataException($"'{shown}' does not match its checksum.");
                 to.Flush();
                 File.SetLastWriteTimeUtc(to.SafeFileHandle, file.ModifiedAt);
@@ -94,6 +94,19 @@ internal static class BackupArchive
 
         foreach (var parent in parents) DurableFolder.Flush(parent);
         SecretObjects.Restrict(Path.Combine(folder, FolderSnapshot.Store));
+    }
+
+    private static bool CopiesIntact(Stream from, Stream to, BackupFile file, CancellationToken ct)
+    {
+        try
+        {
+            return Copy(from, to, file.Length, ct) == file.Sha256;
+        }
+        catch (InvalidDataException)
+        {
+            // The archive's own checksum fails first, with a message that names no file.
+            return false;
+        }
     }
 
     private static bool IsSecret(string path) => path is HostKeys.FileName or EventHubsKey.FileName;

@@ -43,7 +43,7 @@ internal sealed class VolunteerDisplay(CliContext context)
         await context.Out.Console.Live(Render(agent.Status)).AutoClear(false).StartAsync(async live =>
         {
             var working = work();
-            while (await Task.WhenAny(working, Task.Delay(s_redraw, context.Time)) != working)
+            while (!await working.CompletesWithinAsync(s_redraw, context.Time))
                 live.UpdateTarget(Render(agent.Status));
             live.UpdateTarget(Render(agent.Status));
             await working;

@@ -125,7 +125,7 @@ internal sealed class RunnerAgent(
             // A poll is not cancelled at once: the task that it may have leased would stay with this runner until the lease expires.
             var polling = SendAsync(_pool is null ? RunnerPhase.Starting : RunnerPhase.Running, s_pollTimeout);
             await ((Task)polling.WaitAsync(ct)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!polling.IsCompleted && await Task.WhenAny(polling, Task.Delay(s_leaveTimeout, time, CancellationToken.None)) != polling)
+            if (!await polling.CompletesWithinAsync(s_leaveTimeout, time))
                 ct.ThrowIfCancellationRequested();
             var response = await polling;
             if (_pool is null || _outage is not null)

@@ -50,7 +50,7 @@ internal sealed class RunnerLogBuffer
             while (await _lines.Reader.WaitToReadAsync())
             {
                 if (_lines.Reader.Count < RunnerProtocol.MaxLogLines)
-                    await Task.WhenAny(_completed.Task, Task.Delay(s_interval, time));
+                    await _completed.Task.CompletesWithinAsync(s_interval, time);
                 var batch = new List<RunnerLogLine>();
                 while (batch.Count < RunnerProtocol.MaxLogLines && _lines.Reader.TryRead(out var line))
                     batch.Add(line);

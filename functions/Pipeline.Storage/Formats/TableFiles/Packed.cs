@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
-using ICSharpCode.SharpZipLib.Checksum;
 using ZstdSharp;
 
 namespace Pipeline.Storage;
@@ -51,10 +50,10 @@ internal static class Packed
     {
         await using var content = PortableFile.OpenRead(file);
         var magic = new byte[4];
-        var length = await content.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, ct);
+        var read = await content.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, ct);
         content.Position = 0;
         var isNamed = Is(path, out var name);
-        if (isNamed && EndsWithinMagic(magic.AsSpan(0, length))) throw new InvalidDataException(Corrupt);
+        if (isNamed && EndsWithinMagic(magic.AsSpan(0, read))) throw new InvalidDataException(Corrupt);
         if (HasMagic(magic))
         {
             yield return await WriteAsync(
@@ -65,14 +64,14 @@ internal static class Packed
             using var archive = new ZipArchive(content, ZipArchiveMode.Read);
             var tables = TablesIn(archive);
             if (report is not null) ReportOthers([.. FilesIn(archive).Except(tables)], tables[0], report);
-            foreach (var entry in tables) yield return await WriteAsync(await entry.OpenAsync(ct), entry.FullName, entry.Crc32);
+            foreach (var entry in tables) yield return await WriteAsync(await entry.OpenAsync(ct), entry.FullName, entry.Length);
         }
         else
         {
             yield return (file, name);
         }
 
-        async Task<(string, string)> WriteAsync(Stream unpacked, string inner, uint? checksum = null)
+        async Task<(string, string)> WriteAsync(Stream unpacked, string inner, long? length = null)
         {
             await using (unpacked)
             {
@@ -87,8 +86,8 @@ internal static class Packed
                     throw new InvalidDataException(Corrupt, e);
                 }
 
-                // ZipArchive does not check its entries.
-                if (checksum is not null && checksum != await ChecksumAsync(output, ct)) throw new InvalidDataException(Corrupt);
+                // ZipArchive verifies the checksum at an entry's last byte, which an entry that ends early never reaches.
+                if (output.Length < length) throw new InvalidDataException(Corrupt);
                 return (target, inner);
             }
         }
@@ -130,12 +129,4 @@ internal static class Packed
 
     private static bool EndsWithinMagic(ReadOnlySpan<byte> start) =>
         start.Length is > 0 and < 4 && (GzipMagic.StartsWith(start) || ZstdMagic.StartsWith(start) || ZipMagic.StartsWith(start));
-
-    private static async Task<long> ChecksumAsync(FileStream file, CancellationToken ct)
-    {
-        var (checksum, buffer) = (new Crc32(), new byte[1 << 16]);
-        file.Position = 0;
-        while (await file.ReadAsync(buffer, ct) is > 0 and var read) checksum.Update(new ArraySegment<byte>(buffer, 0, read));
-        return checksum.Value;
-    }
 }

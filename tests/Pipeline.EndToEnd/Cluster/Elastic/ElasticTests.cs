@@ -3,7 +3,6 @@ using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Tests.Infra;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster.Elastic;
 
@@ -12,7 +11,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
 {
     private const int FlightsTasks = 24;
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Flights_In24Tasks_GetsAllInstances()
     {
@@ -23,7 +22,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
         Assert.Equal(ElasticApp.MaxInstances, app.Peak);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Flights_WithAHostJsonWithoutLimits_GetsATenthOfItsInstances()
     {
@@ -34,7 +33,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
         Assert.InRange(app.Peak, 1, (FlightsTasks / 10) + 1);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task SimulationOnTwoHosts_AndAWorkflow_GiveTheRowsOfOneProcess()
     {
@@ -54,7 +53,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
         Assert.Equal("n\r\n14\r\n", await app.Http.GetStringAsync(BatchClient.Address("api/datasets/fourteen/rows?format=csv")));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Digits_WithTwoWorkers_TrainsWithoutFallingBack()
     {
@@ -70,7 +69,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
         Assert.InRange(app.Workers.Sum(worker => worker.Started("digits")), 4, 40);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task ArrayJob_ThatOutlastsTheGracePeriod_CompletesOnOtherInstances()
     {

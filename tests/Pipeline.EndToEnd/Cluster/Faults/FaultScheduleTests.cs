@@ -3,7 +3,6 @@ using System.Net;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster;
 
@@ -15,7 +14,7 @@ public sealed class FaultScheduleTests(ITestOutputHelper output)
 {
     private const string MemberUp = "pipeline_cluster_member_up";
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Cluster_UnderFaults_KeepsEveryAcknowledgedWriteOnce()
     {

@@ -11,7 +11,7 @@ public sealed class QueueFailureTests(HostedMembers members) : IClassFixture<Hos
     private readonly DurableSamples.Switchboard _switchboard = new();
     private readonly ConcurrentQueue<string> _denied = new();
 
-    [SkippableFact]
+    [Fact]
     public async Task Task_ThatCanBeNeitherCompletedNorReturned_RunsAgain()
     {
         using var proxy = new StorageProxy((await members.AccountAsync()).Ports);
@@ -31,7 +31,7 @@ public sealed class QueueFailureTests(HostedMembers members) : IClassFixture<Hos
         Assert.Equal("ended", await OutputAsync(host, id));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Result_ThatPrecedesItsHistoryAndCannotBeReturned_DoesNotBlockTheOrchestration()
     {

@@ -3,7 +3,6 @@ using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Streams;
 using Pipeline.Jobs;
 using Pipeline.Streams;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster;
 
@@ -14,7 +13,7 @@ public sealed class RecoveryTests(ITestOutputHelper output)
         { "hub": "events", "columns": { "id": "BIGINT" }, "query": "select count(*) as n, sum(id) as ids from events" }
         """;
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Hubs_WhoseFolderIsLost_AreMovedAndStreamsKeepTheirState()
     {
@@ -58,7 +57,7 @@ public sealed class RecoveryTests(ITestOutputHelper output)
         }
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Task_ThatKillsItsProcess_FailsItsJobBeforeTheLastMemberDies()
     {

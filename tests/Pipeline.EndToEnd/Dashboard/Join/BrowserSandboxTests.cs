@@ -49,7 +49,7 @@ public sealed class BrowserSandboxTests(DashboardSite site) : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [SkippableFact]
+    [Fact]
     public async Task Run_SystemCallsNaNsAndMemory_GiveTheNativeBytes()
     {
         await using var tab = await OpenAsync();
@@ -70,7 +70,7 @@ public sealed class BrowserSandboxTests(DashboardSite site) : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Run_FailuresAndLimits_HaveTheNativeWords()
     {
@@ -99,7 +99,7 @@ public sealed class BrowserSandboxTests(DashboardSite site) : IDisposable
             await AssertSameAsync(tab, module, unit, expected);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Run_OutOfTimeOrStack_IsAFailureOfThisHostOnly()
     {
@@ -112,7 +112,7 @@ public sealed class BrowserSandboxTests(DashboardSite site) : IDisposable
         Assert.StartsWith("failed here: The module crashed, or the browser ran out of", recursive, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Trap_InTheWordsOfOtherBrowsers_GetsTheNativeWords()
     {
         await using var tab = await OpenAsync();

@@ -9,7 +9,7 @@ public sealed class IdleTabTests(DashboardSite site)
 {
     private const int Hours = 6;
 
-    [SkippableFact]
+    [Fact]
     public async Task Tab_InSightWithoutAJob_SendsLittleMoreThanThreeRequestsAnHour()
     {
         await using var app = await RunningApp.StartAsync(

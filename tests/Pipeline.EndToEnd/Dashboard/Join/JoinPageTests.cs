@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -21,7 +20,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
 
     private RunningApp _app = null!;
 
-    public async Task InitializeAsync() => _app = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
+    public async ValueTask InitializeAsync() => _app = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
     {
         ["PipelineGridBrowsers"] = "true",
         ["PipelineGridTitle"] = "the phage survey",
@@ -30,9 +29,9 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         ["PipelineGridDownloadUrl"] = "https://example.org/{platform}/pipeline-volunteer{extension}",
     });
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
-    [SkippableFact]
+    [Fact]
     public async Task Start_WithANativeClient_FormsAQuorumWithoutTheDashboardsKey()
     {
         var job = await SubmitSampleAsync();
@@ -66,7 +65,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         await SeesAsync(tab, "#leaderboard bdi", "Ada L.");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Start_OfflineWhileTheSandboxLoads_ComputesOnceTheServerIsBack_AndKeepsTheScreenOnMeanwhile()
     {
@@ -92,7 +91,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         Assert.Equal(0, Assert.Single(await HostsAsync()).Errors);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Start_WithTheLinkOfAnInvitation_JoinsAsItsVolunteer()
     {
@@ -107,7 +106,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         Assert.Equal(invitation.VolunteerId, Assert.Single(await HostsAsync()).Host.VolunteerId);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Stop_WhileAModuleRuns_EndsItsWorker_AndAnotherTabGetsTheUnitAgain()
     {
@@ -135,7 +134,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         Assert.Equal((1, 0), (host.InProgress, host.Errors));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("work", "\"memoryBytes\":268435456", "\"memoryBytes\":268435457", "It is not signed by the project")]
     [LongData("files/inputs/**", "1 1", "1 2", "does not match its signed hash")]
     [LongData("files/files/*", "_start", "_stark", "does not match its signed hash")]
@@ -158,7 +157,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         Assert.Empty(tab.Page.Workers);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Worker_AfterAUnit_ReachesNeitherTheAppNorTheKey()
     {
@@ -175,7 +174,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         Assert.Equal("undefined blocked", await worker.EvaluateAsync<string>(probe));
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Upload_LargeResultAndALostResponse_ArrivesWhole()
     {
@@ -195,7 +194,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         Assert.Equal(5, (await _app.ResultAsync(job, top: 1)).RowCount);
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Start_BannedHost_StopsAndSaysWhy()
     {
@@ -210,7 +209,7 @@ public sealed class JoinPageTests(DashboardSite site) : IAsyncLifetime
         await tab.SeesAsync("Stopped. This host is banned.");
     }
 
-    [SkippableFact]
+    [Fact]
     [Trait("Tier", "Long")]
     public async Task Failure_OfTheBrowserAlone_LeavesTheUnitToANativeClient()
     {

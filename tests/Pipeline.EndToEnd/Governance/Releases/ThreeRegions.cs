@@ -35,7 +35,7 @@ public sealed class ThreeRegions : IAsyncLifetime
     public byte[] Passed => [.. _proxies.SelectMany(proxy => proxy.Bytes())];
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (West, North) = (await StartAsync("westeurope", 600), await StartAsync("northeurope", 300));
         _proxies.AddRange([new RecordingProxy(West.Http.BaseAddress!), new RecordingProxy(North.Http.BaseAddress!)]);
@@ -50,7 +50,7 @@ public sealed class ThreeRegions : IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var proxy in _proxies)
             await proxy.DisposeAsync();

@@ -8,7 +8,6 @@ using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Interop.RoundTrips;
 
@@ -17,7 +16,7 @@ namespace Pipeline.EndToEnd.Interop.RoundTrips;
 /// comes back by each way in. In a new table each value is equal, or the report names its column, or the file is refused with the option
 /// that settles it. With declared types, each value is equal.
 /// </summary>
-public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly string[] s_writers =
     [
@@ -43,23 +42,22 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime, I
         QueryOfFile,
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var settings = new Dictionary<string, string?> { ["PipelineConnections:lake:directory"] = _folder.Path };
         _app = await RunningApp.StartAsync(settings: settings);
         _client = new PipelineClient(_app.Http);
     }
 
-    public async Task DisposeAsync() => await _app.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _app.DisposeAsync();
         _client.Dispose();
         _duck.Dispose();
         _folder.Dispose();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Table_ThroughEachFormatAndWayIn_IsEqualOrReported()
     {
         using var engines = await DeltaEngines.StartAsync();

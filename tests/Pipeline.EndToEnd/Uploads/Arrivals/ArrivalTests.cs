@@ -12,7 +12,7 @@ public sealed class ArrivalTests
 {
     private const string Count = """{ "kind": "batch", "name": "count", "tables": { "t": "t" }, "query": "select count(*) from t" }""";
 
-    [SkippableFact]
+    [Fact]
     public async Task FlightsJob_OnAzurite_RunsOnThreeDaysByCopiedBlobsAlone()
     {
         await using var azurite = await Azurite.StartAsync();
@@ -52,7 +52,7 @@ public sealed class ArrivalTests
         Assert.Equal([7], await app.IdsAsync("t"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Blobs_WithAnyLegalName_AreLoadedAndDeleted()
     {
         await using var azurite = await Azurite.StartAsync();

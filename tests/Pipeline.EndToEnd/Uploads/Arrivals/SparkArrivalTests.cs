@@ -20,7 +20,7 @@ public sealed class SparkArrivalTests : IDisposable
         _work.Dispose();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Table_HasTheRowsOfTheJobsThatSparkHasCommitted()
     {
         StartSpark();

@@ -1,7 +1,6 @@
 using CsCheck;
 using Pipeline.Sql;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Sql.Shuffling;
 

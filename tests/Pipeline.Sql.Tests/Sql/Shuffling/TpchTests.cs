@@ -1,6 +1,5 @@
 using Pipeline.Sql;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Sql.Shuffling;
 

@@ -26,7 +26,7 @@ public abstract class ResultUploadsContract
     /// <summary>Places at which an upload of 40 bytes is cut.</summary>
     protected abstract IEnumerable<int> Cuts { get; }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_CutAtAnyByte_ResumesFromThere()
     {
         var content = Content(40);
@@ -49,7 +49,7 @@ public abstract class ResultUploadsContract
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_ManyParts_AreJoinedInOrder()
     {
         var content = Content(1_000);
@@ -58,7 +58,7 @@ public abstract class ResultUploadsContract
         Assert.Equal(content, await ResultAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_PartThatDoesNotFollow_IsToldWhereToGoOn()
     {
         var content = Content(100);
@@ -71,7 +71,7 @@ public abstract class ResultUploadsContract
         Assert.True((await PutAsync(content, 30, 70)).Complete);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_SamePartTwiceAtOnce_IsTakenOnce()
     {
         var content = Content(100);
@@ -92,7 +92,7 @@ public abstract class ResultUploadsContract
         Assert.Equal(content, await ResultAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_WrongChecksum_LeavesNothing()
     {
         var (content, sha256) = (Content(100), Hash([1]));
@@ -106,7 +106,7 @@ public abstract class ResultUploadsContract
         Assert.Empty(await PartsAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_AnotherFileThanTheOneBegun_BeginsAnewAndDropsTheFormer()
     {
         var (first, second) = (Content(100), Content(80));
@@ -118,7 +118,7 @@ public abstract class ResultUploadsContract
         Assert.Empty(await PartsAsync());
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(0, 100, 10_001)]
     [InlineData(0, ResultUploads.MaxPartBytes + 1, ResultUploads.MaxPartBytes + 1)]
     public async Task Upload_TooLarge_IsRefusedBeforeAByteIsRead(long from, long length, long total)
@@ -127,7 +127,7 @@ public abstract class ResultUploadsContract
         Assert.Equal(413, e.Status);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_MoreBytesThanAnnounced_KeepsNone()
     {
         var content = Content(100);
@@ -136,7 +136,7 @@ public abstract class ResultUploadsContract
         Assert.Empty(await PartsAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Upload_ReportedMeanwhile_ChangesNothing()
     {
         var content = Content(100);

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Budgets;
 
@@ -60,14 +59,14 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     private RemoteApp _app = null!;
     private int _number = 1_000;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _app = await RemoteApp.StartAsync();
         await _app.RunAsync("create table t as select range::int id, 0 n from range(100)");
         await _app.RunAsync("create table names as select range::int id, 'n' || range as name from range(100)");
     }
 
-    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
     [Trait("Tier", "Long")]

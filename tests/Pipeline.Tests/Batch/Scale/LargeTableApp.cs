@@ -23,7 +23,7 @@ public sealed partial class LargeTableApp : IAsyncLifetime
 
     internal RemoteApp App { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         App = await RemoteApp.StartAsync();
         await App.RunAsync($"create table t partitioned by (p) as {s_rows}");
@@ -32,7 +32,7 @@ public sealed partial class LargeTableApp : IAsyncLifetime
         Duck.Execute($"create table t as {s_rows}; create view late as select id, note from t where n % 100 = 7");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Duck.Dispose();
         await App.DisposeAsync();

@@ -3,7 +3,6 @@ using CsCheck;
 using Pipeline.Batch;
 using Pipeline.Jobs;
 using Pipeline.Tests.Sql;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Shuffle;
 

@@ -5,7 +5,7 @@ using Pipeline.Tests.Storage.Subjects;
 namespace Pipeline.Tests.Batch.Statements;
 
 /// <summary>The table <c>t</c> has two uploaded files, with one row each.</summary>
-public sealed class AlterTableTests : IAsyncLifetime, IDisposable
+public sealed class AlterTableTests : IAsyncLifetime
 {
     private static readonly object s_incremental = new
     {
@@ -17,15 +17,17 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
 
     private BatchBed Bed => _t.Bed;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _t.UploadAsync("a.parquet", "select 1 as id, 'ida@example.org' as email");
         await _t.UploadAsync("b.parquet", "select 2 as id, 'bob@example.org' as email");
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _t.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _t.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Theory]
     [Trait("Tier", "Full")]

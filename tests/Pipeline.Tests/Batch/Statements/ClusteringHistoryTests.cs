@@ -2,7 +2,6 @@ using CsCheck;
 using Pipeline.Storage;
 using Pipeline.Tests.Sql;
 using Pipeline.Tests.Storage.Datasets;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Statements;
 

@@ -4,7 +4,6 @@ using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Sql;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Statements;
 

@@ -3,7 +3,7 @@ using Pipeline.Tests.Batch.Views;
 namespace Pipeline.Tests.Batch.Statements;
 
 /// <summary>No way of writing publishes rows that fail their checks.</summary>
-public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
+public sealed class OutputCheckTests : IAsyncLifetime
 {
     private const string Good = "1,1,new 2,-,-";
 
@@ -12,16 +12,18 @@ public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
 
     private readonly BatchBed _bed = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _bed.SqlAsync("create table c as select 1 as id");
         await _bed.SqlAsync(
             "create table t as from (values (1, 1, 'new'), (2, null, null)) v(id, customer, status)", new { checks = s_checks });
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _bed.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _bed.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Theory]
     [Trait("Tier", "Full")]

@@ -3,7 +3,7 @@ using Pipeline.Tests.Storage.Datasets;
 
 namespace Pipeline.Tests.Batch.Statements;
 
-public sealed class StatementTests : IAsyncLifetime, IDisposable
+public sealed class StatementTests : IAsyncLifetime
 {
     private const string Upsert = "on t.id = s.id when matched then update set * when not matched then insert *";
 
@@ -11,11 +11,13 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
 
     private BatchBed Bed => _t.Bed;
 
-    public Task InitializeAsync() => _t.UploadAsync([("a.csv", "id,v\n1,a\n2,b\n"), ("b.csv", "id,v\n3,c\n4,d\n")]);
+    public async ValueTask InitializeAsync() => await _t.UploadAsync([("a.csv", "id,v\n1,a\n2,b\n"), ("b.csv", "id,v\n3,c\n4,d\n")]);
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _t.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _t.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Theory]
     [Trait("Tier", "Full")]

@@ -5,7 +5,7 @@ using Pipeline.Tests.Streams.Runtime;
 namespace Pipeline.Tests.Batch.Statements;
 
 /// <summary>SQL finds <c>sales</c> in any case, and nothing creates <c>SALES</c> beside it.</summary>
-public sealed class TableCaseTests : IAsyncLifetime, IDisposable
+public sealed class TableCaseTests : IAsyncLifetime
 {
     private const string Refusal = "'sales' exists, and SQL cannot tell names apart by case";
 
@@ -17,11 +17,13 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
     private IEnumerable<string> Entries =>
         Directory.GetFileSystemEntries(_bed.Folder["datasets"]).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal);
 
-    public Task InitializeAsync() => _bed.SqlAsync("create table sales as from range(3) t(id)");
+    public async ValueTask InitializeAsync() => await _bed.SqlAsync("create table sales as from range(3) t(id)");
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _bed.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _bed.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Theory]
     [Trait("Tier", "Full")]
@@ -141,10 +143,10 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
         Assert.Equal("1", await _bed.SqlAsync("from STOCK"));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task StoredPair_IsUsedByItsExactNames_AndAmbiguityIsRejected()
     {
-        Skip.If(Directory.Exists(_bed.Folder["datasets", "SALES"]), "This file system cannot store both names.");
+        Assert.SkipWhen(Directory.Exists(_bed.Folder["datasets", "SALES"]), "This file system cannot store both names.");
         _bed.Add("SALES/a.parquet", "select 10::bigint as id");
 
         await _bed.SqlAsync("insert into SALES values (11)");

@@ -5,20 +5,22 @@ using Pipeline.Tests.Storage.Datasets;
 
 namespace Pipeline.Tests.Batch.Tables;
 
-public sealed class ConstraintTests : IAsyncLifetime, IDisposable
+public sealed class ConstraintTests : IAsyncLifetime
 {
     private readonly GrowingDataset _t = new(isRemote: true);
 
     private BatchBed Bed => _t.Bed;
 
-    public Task InitializeAsync() => Bed.ExecuteAsync("""
+    public async ValueTask InitializeAsync() => await Bed.ExecuteAsync("""
         create table t (id int primary key, v text not null default 'new', n int check (n > 0));
         insert into t values (1, 'a', 1), (2, default, null)
         """);
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _t.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _t.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Fact]
     public async Task Statement_ThatBreaksARule_ChangesNothing()

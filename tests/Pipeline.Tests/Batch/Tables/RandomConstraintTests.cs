@@ -2,7 +2,6 @@ using Npgsql;
 using Pipeline.Tests.Batch.Statements;
 using Pipeline.Tests.Postgres;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Tables;
 
@@ -17,7 +16,7 @@ public sealed class RandomConstraintTests(TestDatabase postgres, ITestOutputHelp
 
     public static TheoryData<int> Seeds => TestTier.Seeds(4, gate: 1);
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Seeds))]
     public async Task Statements_OneAfterAnother_EndAsInPostgres(int seed)
     {

@@ -4,18 +4,20 @@ using Pipeline.Tests.Batch.Statements;
 
 namespace Pipeline.Tests.Batch.Tables;
 
-public sealed class SchemaTests : IAsyncLifetime, IDisposable
+public sealed class SchemaTests : IAsyncLifetime
 {
     private const string Tables = "select table_schema, table_name from information_schema.tables";
 
     private readonly BatchBed _bed = new();
 
-    public Task InitializeAsync() =>
-        _bed.ExecuteAsync("create schema hr; create table hr.t as select 1 as k; create table public.t as select 2 as k");
+    public async ValueTask InitializeAsync() =>
+        await _bed.ExecuteAsync("create schema hr; create table hr.t as select 1 as k; create table public.t as select 2 as k");
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _bed.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _bed.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Fact]
     public async Task Names_AreFoundAlongTheSearchPath()

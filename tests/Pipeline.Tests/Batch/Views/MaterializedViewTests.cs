@@ -5,7 +5,7 @@ using Pipeline.Tests.Storage.Datasets;
 namespace Pipeline.Tests.Batch.Views;
 
 /// <summary>The table <c>t</c> has one partition for each of ten days, with ten rows each.</summary>
-public sealed class MaterializedViewTests : IAsyncLifetime, IDisposable
+public sealed class MaterializedViewTests : IAsyncLifetime
 {
     private const string Totals = "select p, sum(v) as total from t group by p";
     private const string NewRow = "insert into t values (100, timestamp '2026-03-10 12:00', 5, 9)";
@@ -15,14 +15,16 @@ public sealed class MaterializedViewTests : IAsyncLifetime, IDisposable
 
     private BatchBed Bed => _t.Bed;
 
-    public Task InitializeAsync() => Bed.SqlAsync("""
+    public async ValueTask InitializeAsync() => await Bed.SqlAsync("""
         create table t partitioned by (p) as
         select range as id, timestamp '2026-03-01' + to_minutes(range * 144) as ts, range % 7 as v, range // 10 as p from range(100)
         """);
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _t.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _t.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Theory]
     [Trait("Tier", "Full")]

@@ -4,19 +4,21 @@ using Pipeline.Tests.Batch.Statements;
 namespace Pipeline.Tests.Batch.Views;
 
 /// <summary>The view <c>big</c> has the rows of <c>t</c> from 3 on.</summary>
-public sealed class PlainViewTests : IAsyncLifetime, IDisposable
+public sealed class PlainViewTests : IAsyncLifetime
 {
     private readonly BatchBed _bed = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _bed.SqlAsync("create table t as select range as id from range(5)");
         await _bed.SqlAsync("create view big as select id from t where id >= $min -- the rest", new { parameters = new { min = 3 } });
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
-
-    public void Dispose() => _bed.Dispose();
+    public ValueTask DisposeAsync()
+    {
+        _bed.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Fact]
     [Trait("Tier", "Long")]

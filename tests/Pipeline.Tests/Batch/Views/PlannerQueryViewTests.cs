@@ -4,7 +4,6 @@ using Pipeline.Sql;
 using Pipeline.Tests.Batch.Statements;
 using Pipeline.Tests.Sql;
 using Pipeline.Tests.Storage.Datasets;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Views;
 

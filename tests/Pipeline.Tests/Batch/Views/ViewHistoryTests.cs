@@ -3,7 +3,6 @@ using Pipeline.Storage;
 using Pipeline.Tests.Batch.Statements;
 using Pipeline.Tests.Sql;
 using Pipeline.Tests.Storage.Datasets;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Batch.Views;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Pipeline.Tests.Governance;
 
 /// <summary>A random history that spreads a marked value from one table. No grant that is left at its end opens the value.</summary>

@@ -3,7 +3,6 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Pipeline.Gateway;
-using Xunit.Abstractions;
 using static Pipeline.Tests.Governance.AccessHistory;
 
 namespace Pipeline.Tests.Governance;
@@ -16,10 +15,10 @@ public sealed class AccessHistoryTests(ITestOutputHelper output) : GovernedApp
 
     public static TheoryData<int> Seeds => TestTier.Seeds(6, gate: 1);
 
-    public override Task InitializeAsync()
+    public override async ValueTask InitializeAsync()
     {
         App.Settings["PipelineCommandPrograms"] = "sh";
-        return base.InitializeAsync();
+        await base.InitializeAsync();
     }
 
     [Theory]

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
-using Xunit.Abstractions;
 using static Pipeline.Tests.Governance.AccessHistory;
 
 namespace Pipeline.Tests.Governance;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
 using Pipeline.Grid;
@@ -20,10 +19,10 @@ public sealed class GridApiTests : IAsyncLifetime
 
     private GridServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await GridServer.StartAsync(
+    public async ValueTask InitializeAsync() => _server = await GridServer.StartAsync(
         settings: new Dictionary<string, string?> { ["PipelineGridHostRequestsPerSecond"] = "1000", ["PipelineGridAddressRequestsPerSecond"] = "1000" });
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Join_VolunteerAndHost_LeaveNoTokenInTheStore()
@@ -37,13 +36,13 @@ public sealed class GridApiTests : IAsyncLifetime
         Assert.Equal(1, _server.Scheduler.Hosts);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Join_OverADirectory_KeepsTheSecretsFromOtherUsers()
     {
         await _server.JoinAsync();
 
         if (OperatingSystem.IsWindows())
-            throw new SkipException("There are no such modes.");
+            throw Xunit.Sdk.SkipException.ForSkip("There are no such modes.");
         var mode = File.GetUnixFileMode(Path.Combine(_server.Root, "store", "grid-secrets"));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, mode);
     }

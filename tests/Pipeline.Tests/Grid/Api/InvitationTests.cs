@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Pipeline.Embedded.Volunteer;
 using Pipeline.Grid.Volunteers;
 using Pipeline.Grid.Wire;

@@ -7,7 +7,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Grid.Api;
 
 /// <summary>A volunteer's client against the real API: what it computes, what it survives, and what it does not run.</summary>
-public sealed class VolunteerTests : IAsyncLifetime, IDisposable
+public sealed class VolunteerTests : IAsyncLifetime
 {
     private static readonly byte[] s_input = [.. Enumerable.Range(1, 20).Select(i => (byte)i)];
 
@@ -26,12 +26,11 @@ public sealed class VolunteerTests : IAsyncLifetime, IDisposable
 
     private CancellationToken Patience => _patience.Token;
 
-    public async Task InitializeAsync() => _server = await GridServer.StartAsync(settings: NoLimits);
+    public async ValueTask InitializeAsync() => _server = await GridServer.StartAsync(settings: NoLimits);
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _server.DisposeAsync();
         _folder.Dispose();
         _patience.Dispose();
     }

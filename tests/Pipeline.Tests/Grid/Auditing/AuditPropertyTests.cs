@@ -1,6 +1,5 @@
 using System.Text;
 using Pipeline.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Grid.Auditing;
 

@@ -20,14 +20,14 @@ public sealed class JournalTests : IAsyncLifetime
 
     public static TheoryData<int> Seeds => TestTier.Seeds(60, gate: 1);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _one.MakeBusyAsync();
         await _other.MakeBusyAsync();
         for (var host = 0; host < Hosts; host++) await _one.RegisterAsync(host);
     }
 
-    public Task DisposeAsync() => Task.WhenAll(new[] { _one, _other, _quiet }.Select(instance => instance.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() => await Task.WhenAll(new[] { _one, _other, _quiet }.Select(instance => instance.DisposeAsync().AsTask()));
 
     [Fact]
     public async Task Calls_OnBusyInstances_WriteOnlyTheirOwnJournals()

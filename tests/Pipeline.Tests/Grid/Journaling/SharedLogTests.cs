@@ -15,12 +15,12 @@ public sealed class SharedLogTests : IAsyncLifetime
 
     public static TheoryData<int> Seeds => TestTier.Seeds(200, gate: 10);
 
-    public Task InitializeAsync() => Task.WhenAll(_instances.Select(instance => instance.ExecuteAsync(_ => true)));
+    public async ValueTask InitializeAsync() => await Task.WhenAll(_instances.Select(instance => instance.ExecuteAsync(_ => true)));
 
-    public Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _logAnswers.TrySetResult();
-        return Task.WhenAll(_instances.Select(instance => instance.DisposeAsync().AsTask()));
+        await Task.WhenAll(_instances.Select(instance => instance.DisposeAsync().AsTask()));
     }
 
     [Theory]

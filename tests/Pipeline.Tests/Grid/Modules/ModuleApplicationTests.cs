@@ -96,7 +96,7 @@ public sealed class ModuleApplicationTests : IDisposable
     public void Check_WrongParameters_PointsAtThem(string pointer, string parameters)
     {
         var faults = new List<SpecFault>();
-        new ModuleApplication().Check(new GridSource(null, null, JsonDocument.Parse(parameters).RootElement), faults);
+        new ModuleApplication().Check(new GridSource(null, null, JsonElement.Parse(parameters)), faults);
         Assert.Contains(pointer, faults.Select(fault => fault.Pointer));
     }
 
@@ -169,10 +169,10 @@ public sealed class ModuleApplicationTests : IDisposable
     }
 
     private static GridSource Source(string parameters) =>
-        new(null, null, JsonDocument.Parse($$"""{ "module": "m/m.wasm", {{parameters}} }""").RootElement);
+        new(null, null, JsonElement.Parse($$"""{ "module": "m/m.wasm", {{parameters}} }"""));
 
     private static IGridApplication For(string columns) => new ModuleApplication().For(
-        new GridSource(null, null, JsonDocument.Parse($$"""{ "module": "m/m.wasm", "range": { "from": 1, "to": 2 }, "columns": {{columns}} }""").RootElement));
+        new GridSource(null, null, JsonElement.Parse($$"""{ "module": "m/m.wasm", "range": { "from": 1, "to": 2 }, "columns": {{columns}} }""")));
 
     private async Task<List<string>> SplitAsync(string parameters, string? file = null, string? module = "\0asm\u0001\0\0\0")
     {

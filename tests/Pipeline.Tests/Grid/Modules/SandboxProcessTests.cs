@@ -15,10 +15,10 @@ public sealed class SandboxProcessTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task Step_BetweenTwo_TheProcessIsStopped_AndHasNoneOfTheClientsVariables()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "The test reads /proc.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test reads /proc.");
         using var run = OpenUntilItHangs();
 
         await Poll.ValueAsync(() => File.ReadAllText($"/proc/{run.ProcessId}/status"), status =>

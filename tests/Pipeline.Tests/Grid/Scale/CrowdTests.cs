@@ -2,7 +2,6 @@ using System.Text;
 using Pipeline.Grid.Scheduling;
 using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Grid.Scale;
 

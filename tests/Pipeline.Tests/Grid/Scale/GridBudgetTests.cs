@@ -1,6 +1,5 @@
 using Pipeline.Grid.Scheduling;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Grid.Scale;
 

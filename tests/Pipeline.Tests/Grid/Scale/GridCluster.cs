@@ -91,7 +91,7 @@ internal sealed class GridCluster(TestCluster cluster) : IAsyncDisposable
             {
                 var left = (due += perTask) - clock.GetUtcNow();
                 Interlocked.Increment(ref waiting);
-                if (left > TimeSpan.Zero) await Task.WhenAny(until, Task.Delay(left, clock));
+                if (left > TimeSpan.Zero) await until.CompletesWithinAsync(left, clock);
                 Interlocked.Decrement(ref waiting);
             }
         }));

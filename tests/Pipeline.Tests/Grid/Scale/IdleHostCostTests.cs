@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Pipeline.Grid.Limits;
 using Pipeline.Tests.Grid.Journaling;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Grid.Scale;
 

@@ -5,7 +5,6 @@ using Pipeline.Grid.Spec;
 using Pipeline.Grid.State;
 using Pipeline.Grid.Units;
 using Pipeline.Tests.Sql;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Grid.State;
 

@@ -76,12 +76,12 @@ public sealed class JobRecoveryTests(StoppingApp app) : IClassFixture<StoppingAp
         Assert.Equal(3, await app.CountAsync(_id));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("RunCommandTasks")]
     [InlineData("CommitCommand")]
     public async Task Command_Stopped_AppendsItsRowsOnce(string activity)
     {
-        Skip.If(OperatingSystem.IsWindows(), "Its program needs a Unix shell.");
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Its program needs a Unix shell.");
         var spec = $$"""
             "kind": "command", "command": ["sh", "-c", "(echo n; echo 1) > out.csv"], "each": { "count": 3 },
             "output": { "files": "out.csv", "dataset": "{{_id}}", "mode": "append" }

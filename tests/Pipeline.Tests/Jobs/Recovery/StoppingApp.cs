@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Azure.Functions.Worker.Middleware;
@@ -26,7 +25,7 @@ public sealed class StoppingApp : IAsyncLifetime
 
     internal bool HasStopped => _stops.IsEmpty;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var settings = new Dictionary<string, string?> { ["PipelineCommandRole"] = "submitter" };
         _host = await TestHost.StartAsync(
@@ -44,7 +43,7 @@ public sealed class StoppingApp : IAsyncLifetime
         await User.RunAsync("create table numbers as select i as n, i % 3 as kind from range(300) r(i)");
     }
 
-    public Task DisposeAsync() => _host.DisposeAsync().AsTask();
+    public async ValueTask DisposeAsync() => await _host.DisposeAsync();
 
     /// <summary>Sets the stops that are to come, in their order.</summary>
     internal void Expect(params IEnumerable<Stop> stops)

@@ -60,7 +60,7 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
             """), "--output", "json");
 
         Assert.Equal(3, run.ExitCode);
-        var errors = JsonDocument.Parse(run.Error[run.Error.IndexOf('{', StringComparison.Ordinal)..]).RootElement.GetProperty("errors");
+        var errors = JsonElement.Parse(run.Error[run.Error.IndexOf('{', StringComparison.Ordinal)..]).GetProperty("errors");
         Assert.Equal(
             ["/steps/a", "/steps/model/model", "/steps/typo/after/0", "/steps/typo/query", "/steps/typo/tables/u"],
             errors.EnumerateArray().Select(error => error.GetProperty("pointer").GetString()).Order(StringComparer.Ordinal));

@@ -3,7 +3,6 @@ using CsCheck;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Sql;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Storage.Datasets;
 

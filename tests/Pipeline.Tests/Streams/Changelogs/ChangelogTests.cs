@@ -6,7 +6,6 @@ using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Runtime;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Changelogs;
 
@@ -41,9 +40,9 @@ public sealed class ChangelogTests(ITestOutputHelper output) : IAsyncLifetime
 
     private TestCluster Cluster => _app.Cluster;
 
-    public Task InitializeAsync() => _app.InitializeAsync();
+    public async ValueTask InitializeAsync() => await _app.InitializeAsync();
 
-    public Task DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
     public async Task Views_WithOpenWindowsLateEventsAndMishaps_EqualTheirQueries()

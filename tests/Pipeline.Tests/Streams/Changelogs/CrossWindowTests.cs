@@ -3,7 +3,6 @@ using Pipeline.Sql;
 using Pipeline.Streams;
 using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Changelogs;
 
@@ -23,9 +22,9 @@ public sealed class CrossWindowTests(ITestOutputHelper output) : IAsyncLifetime
 
     public static TheoryData<int> Seeds => TestTier.Seeds(6, gate: 1);
 
-    public Task InitializeAsync() => _app.InitializeAsync();
+    public async ValueTask InitializeAsync() => await _app.InitializeAsync();
 
-    public Task DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Seeds))]

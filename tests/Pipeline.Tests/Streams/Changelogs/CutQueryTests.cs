@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Pipeline.Streams;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Cost;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Changelogs;
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Pipeline.Streams;
 using Pipeline.Tests.Streams.Cost;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Changelogs;
 
@@ -73,10 +72,10 @@ public sealed class PrefixTests(ITestOutputHelper history) : IAsyncLifetime
         return cases;
     }
 
-    public Task InitializeAsync() => Live.DefineSourceAsync(JsonNode.Parse(
+    public async ValueTask InitializeAsync() => await Live.DefineSourceAsync(JsonNode.Parse(
         """{ "hub": "trades", "columns": { "id": "BIGINT", "payer": "BIGINT", "payee": "BIGINT", "amount": "BIGINT" } }""")!.AsObject());
 
-    public async Task DisposeAsync() => await Live.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Live.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -15,9 +15,9 @@ public sealed class PublishingTests : IAsyncLifetime
     private LiveViewBed Live { get; } = new(partitions: 1);
     private int _sent;
 
-    public Task InitializeAsync() => Live.DefineSourceAsync();
+    public async ValueTask InitializeAsync() => await Live.DefineSourceAsync();
 
-    public async Task DisposeAsync() => await Live.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Live.DisposeAsync();
 
     [Theory]
     [InlineData(Rows, null)]

@@ -20,9 +20,9 @@ public sealed class StreamCluster : IAsyncLifetime
 
     internal FakeHubs Hubs => (FakeHubs)Cluster.AnyHost().Get<IShuffleChannel>();
 
-    public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(TestTier.Seed(2), hosts: 2, configure: Configure);
+    public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(TestTier.Seed(2), hosts: 2, configure: Configure);
 
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
 
     internal Task<string> RunAsync(params string[] statements) => new ClusterSession(Cluster).RunAsync(statements);
 

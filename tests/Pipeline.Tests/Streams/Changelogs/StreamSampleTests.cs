@@ -10,9 +10,9 @@ public sealed class StreamSampleTests : IAsyncLifetime
 {
     private readonly StreamCluster _app = new();
 
-    public Task InitializeAsync() => _app.InitializeAsync();
+    public async ValueTask InitializeAsync() => await _app.InitializeAsync();
 
-    public Task DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
     public async Task Desk_EqualsItsBatchQueries()

@@ -34,13 +34,13 @@ public sealed class TimeoutJoinTests : IAsyncLifetime
 
     private readonly StreamCluster _app = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _app.InitializeAsync();
         await _app.RunAsync(Source, $"create materialized view orders as {Orders}", $"create materialized view fills as {Fills}");
     }
 
-    public Task DisposeAsync() => _app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Fact]
     public async Task Timeout_ThatCannotWait_IsRejected()

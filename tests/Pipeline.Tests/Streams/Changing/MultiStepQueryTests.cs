@@ -8,7 +8,7 @@ namespace Pipeline.Tests.Streams.Changing;
 /// Queries of several steps over three sources of plain events give DuckDB's rows, however partitions lag and hosts restart.
 /// </summary>
 [Trait("Tier", "Full")]
-public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
+public sealed class MultiStepQueryTests : IAsyncLifetime
 {
     private const string Counts = "select lot, window_start as s, window_end as e, count(*) as n from offers group by lot, ";
     private const string Tens = Counts + "tumble(t, '10 seconds')";
@@ -27,12 +27,11 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     private readonly DuckDb _duck = new();
     private StreamHost _host = null!;
 
-    public Task InitializeAsync() => Task.FromResult(_host = NewHost());
+    public async ValueTask InitializeAsync() => await Task.FromResult(_host = NewHost());
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _host.DisposeAsync();
         _duck.Dispose();
         _bed.Dispose();
     }

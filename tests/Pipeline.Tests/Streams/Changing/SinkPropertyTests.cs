@@ -8,7 +8,6 @@ using Pipeline.Tests.Postgres;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Kafka;
 using Pipeline.Tests.Streams.Runtime;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Changing;
 
@@ -18,7 +17,7 @@ namespace Pipeline.Tests.Streams.Changing;
 /// </summary>
 [Trait("Tier", "Full")]
 public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper history)
-    : IClassFixture<TestDatabase>, IAsyncLifetime, IDisposable
+    : IClassFixture<TestDatabase>, IAsyncLifetime
 {
     private const string Row = "concat_ws(' ', place, name, code, v)";
 
@@ -37,17 +36,16 @@ public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper h
             .AddSingleton(new StreamOptions { TickInterval = Timeout.InfiniteTimeSpan, MaxWholeResult = 2 }),
         new ConfigurationBuilder().AddInMemoryCollection(database.Settings).Build()));
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public Task DisposeAsync() => StopAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await StopAsync();
         _kafka.Dispose();
         _bed?.Dispose();
     }
 
-    [SkippableTheory]
+    [Theory]
     [MemberData(nameof(Seeds))]
     public async Task Sinks_AfterARandomHistory_EqualTheQuery(int seed)
     {

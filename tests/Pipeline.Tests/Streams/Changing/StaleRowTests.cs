@@ -5,7 +5,7 @@ using Pipeline.Tests.Streams.Runtime;
 namespace Pipeline.Tests.Streams.Changing;
 
 /// <summary>An update or a rewind leaves no stale row in a keyed sink of closed windows or plain rows, or it is rejected.</summary>
-public sealed class StaleRowTests : IAsyncLifetime, IDisposable
+public sealed class StaleRowTests : IAsyncLifetime
 {
     private const string Minutes = "group by symbol, tumble(time, '1 minute')";
     private const string Lookup = """, "tables": { "names": "names" } """;
@@ -16,11 +16,13 @@ public sealed class StaleRowTests : IAsyncLifetime, IDisposable
 
     public static TheoryData<int> Seeds => TestTier.Seeds(3, gate: 3);
 
-    public Task InitializeAsync() => Task.FromResult(_host = _bed.Host());
+    public async ValueTask InitializeAsync() => await Task.FromResult(_host = _bed.Host());
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
-
-    public void Dispose() => _bed.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _host.DisposeAsync();
+        _bed.Dispose();
+    }
 
     [Theory]
     [Trait("Tier", "Full")]

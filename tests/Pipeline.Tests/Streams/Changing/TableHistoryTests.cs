@@ -4,18 +4,16 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Streams.Changing;
 
 /// <summary>What happens to a table over the months: TRUNCATE, TOAST, new hubs, and joins with its versions.</summary>
-public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
+public sealed class TableHistoryTests : IAsyncLifetime
 {
     private const string WithKey = TableBed.Debezium + """, "primaryKey": ["id"] """;
     private const string Copy = """{ "dataset": "copy", "key": ["id"] }""";
 
     private readonly TableBed _table = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public ValueTask DisposeAsync() => _table.DisposeAsync();
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Theory]
     [Trait("Tier", "Full")]

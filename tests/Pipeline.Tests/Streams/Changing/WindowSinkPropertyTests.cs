@@ -28,7 +28,7 @@ public sealed class WindowSinkPropertyTests(TestDatabase database) : IClassFixtu
         _bed.Dispose();
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(1, "symbol", "tumble(time, '20 seconds')", Top)]
     [LongData(2, "symbol", "hop(time, '10 seconds', '30 seconds')", Odd)]
     [LongData(3, "symbol", "cumulate(time, '10 seconds', '1 minute')", Top)]
@@ -76,7 +76,7 @@ public sealed class WindowSinkPropertyTests(TestDatabase database) : IClassFixtu
         StreamHost Host() => _bed.Host(gathers: seed % 3 != 0, configure: Configure);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Sinks_WhoseKeyLacksTheWindow_KeepTheRowOfALaterWindow()
     {
         database.Run("CREATE TABLE latest (name text PRIMARY KEY, since bigint, till bigint, n bigint)");

@@ -13,9 +13,9 @@ public sealed class SteadyFlowTests : IAsyncLifetime
 
     private LiveViewBed Live { get; } = new();
 
-    public Task InitializeAsync() => Live.DefineSourceAsync();
+    public async ValueTask InitializeAsync() => await Live.DefineSourceAsync();
 
-    public async Task DisposeAsync() => await Live.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Live.DisposeAsync();
 
     [Theory]
     [InlineData(null, 4_000)]

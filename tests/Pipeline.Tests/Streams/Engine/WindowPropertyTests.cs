@@ -1,6 +1,5 @@
 using Pipeline.Sql;
 using Pipeline.Streams;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Engine;
 

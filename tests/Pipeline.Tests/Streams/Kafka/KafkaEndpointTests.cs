@@ -9,7 +9,7 @@ namespace Pipeline.Tests.Streams.Kafka;
 
 /// <summary>The local runtime's Kafka endpoint as the cluster of a stream, with SASL, and for Confluent's admin client.</summary>
 [Trait("Tier", "Full")]
-public sealed class KafkaEndpointTests : IAsyncLifetime, IDisposable
+public sealed class KafkaEndpointTests : IAsyncLifetime
 {
     private readonly StreamBed _bed = new();
     private readonly TemporaryFolder _folder = new();
@@ -24,12 +24,11 @@ public sealed class KafkaEndpointTests : IAsyncLifetime, IDisposable
         SaslPassword = _endpoint.ConnectionString,
     };
 
-    public Task InitializeAsync() => StartAsync(0);
+    public async ValueTask InitializeAsync() => await StartAsync(0);
 
-    public async Task DisposeAsync() => await _endpoint.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _endpoint.DisposeAsync();
         _folder.Dispose();
         _bed.Dispose();
     }

@@ -14,7 +14,7 @@ namespace Pipeline.Tests.Streams.Kafka;
 
 /// <summary>Events that Confluent's serializers and Google's Protobuf library have written.</summary>
 [Trait("Tier", "Full")]
-public sealed class SchemaRegistryTests : IAsyncLifetime, IDisposable
+public sealed class SchemaRegistryTests : IAsyncLifetime
 {
     private const string Order = """
         { "type": "record", "name": "Order", "fields": [
@@ -41,7 +41,7 @@ public sealed class SchemaRegistryTests : IAsyncLifetime, IDisposable
     private CachedSchemaRegistryClient _client = null!;
     private StreamHost _host = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _registry.StartAsync();
         _client = new(new SchemaRegistryConfig { Url = _registry.Url, BasicAuthUserInfo = $"{MockRegistry.User}:{MockRegistry.Password}" });
@@ -51,14 +51,10 @@ public sealed class SchemaRegistryTests : IAsyncLifetime, IDisposable
             ("PipelineSchemaRegistry:main:password", MockRegistry.Password)));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
         await _registry.DisposeAsync();
-    }
-
-    public void Dispose()
-    {
         _client.Dispose();
         _bed.Dispose();
     }

@@ -9,14 +9,14 @@ using Pipeline.Tests.Streams.Runtime;
 namespace Pipeline.Tests.Streams.Kafka;
 
 [Trait("Tier", "Full")]
-public sealed class TopicSinkTests : IAsyncLifetime, IDisposable
+public sealed class TopicSinkTests : IAsyncLifetime
 {
     private readonly StreamBed _bed = new();
     private readonly MockKafka _kafka = new("results");
     private readonly MockRegistry _registry = new();
     private StreamHost _host = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _registry.StartAsync();
         _host = _bed.Host(configure: services => MockKafka.Configure(
@@ -25,14 +25,10 @@ public sealed class TopicSinkTests : IAsyncLifetime, IDisposable
             ("PipelineSchemaRegistry:main:username", MockRegistry.User), ("PipelineSchemaRegistry:main:password", MockRegistry.Password)));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
         await _registry.DisposeAsync();
-    }
-
-    public void Dispose()
-    {
         _kafka.Dispose();
         _bed.Dispose();
     }

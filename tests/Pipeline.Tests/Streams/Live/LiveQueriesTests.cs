@@ -77,7 +77,7 @@ public sealed class LiveQueriesTests : IDisposable
     [Fact]
     public async Task AppliedStream_ByItsName_GivesItsColumns()
     {
-        var spec = JsonDocument.Parse("""{ "hub": "trades", "columns": { "symbol": "VARCHAR", "day": "VARCHAR" }, "properties": { "sender": "partition-key" }, "eventTime": "strptime(day, '%d.%m.%Y')", "query": "select symbol from trades" }""").RootElement;
+        var spec = JsonElement.Parse("""{ "hub": "trades", "columns": { "symbol": "VARCHAR", "day": "VARCHAR" }, "properties": { "sender": "partition-key" }, "eventTime": "strptime(day, '%d.%m.%Y')", "query": "select symbol from trades" }""");
         await _streams.WriteAsync(new StreamDefinition("vwap", 1, StreamStatus.Running, _time.GetUtcNow(), _time.GetUtcNow(), new StreamStart(), false, 0, spec), null, CancellationToken.None);
         Send(0, """{"symbol":"a","price":1,"day":"31.01.2026"}""");
 

@@ -114,7 +114,8 @@ public sealed class IdempotencyTests : IDisposable
     {
         await Assert.ThrowsAsync<UnavailableException>(() => PostAsync(Outage(2)));
 
-        var errors = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => Record.ExceptionAsync(() => PostAsync()))));
+        var errors = await Task.WhenAll(
+            Enumerable.Range(0, 8).Select(_ => Task.Run(async () => await Record.ExceptionAsync(() => PostAsync()))));
 
         Assert.All(errors.OfType<Exception>(), error => Assert.IsType<UnavailableException>(error));
         Assert.Equal(s_all, InHub);

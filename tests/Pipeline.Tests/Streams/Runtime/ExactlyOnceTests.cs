@@ -1,6 +1,5 @@
 using Pipeline.Streams;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Streams.Runtime;
 

@@ -111,7 +111,7 @@ internal sealed class StreamCluster : IAsyncDisposable
     public async Task AwaitAsync(StreamHost caller, Task call, string? except = null)
     {
         var others = _hosts.Keys.Where(host => host != caller).ToList();
-        while (await Task.WhenAny(call, Task.Delay(20)) != call)
+        while (!await call.CompletesWithinAsync(TimeSpan.FromMilliseconds(20), TimeProvider.System))
         {
             if (!await IsHandoverRequestedAsync())
                 continue;

@@ -32,7 +32,7 @@ public abstract class StreamRuntimeTests(bool hasLeases) : IDisposable
 
         var file = Assert.Single(await _bed.ListAsync("quarantine"));
         Assert.Equal("streams/bars/1/0/00000000000000000001.jsonl", file);
-        var lines = (await _bed.ReadAsync("quarantine", file)).TrimEnd().Split('\n').Select(l => JsonDocument.Parse(l).RootElement).ToList();
+        var lines = (await _bed.ReadAsync("quarantine", file)).TrimEnd().Split('\n').Select(l => JsonElement.Parse(l)).ToList();
         Assert.Equal([1, 3], lines.Select(l => l.GetProperty("sequenceNumber").GetInt64()));
         Assert.Equal(["100", "300"], lines.Select(l => l.GetProperty("offset").GetString()));
         Assert.Equal("{ nonsense", lines[0].GetProperty("body").GetString());

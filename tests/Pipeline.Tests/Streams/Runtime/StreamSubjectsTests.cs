@@ -51,7 +51,7 @@ public abstract class StreamSubjectsTests(bool hasLeases) : IDisposable
         _bed.Flush();
         await host.DeliverAsync(0, 13, 1);
         var after = _bed.Sink.Rows().Except(before).ToList();
-        Assert.Equal(["S2"], after.Select(row => JsonDocument.Parse(row).RootElement[0].GetString()!));
+        Assert.Equal(["S2"], after.Select(row => JsonElement.Parse(row)[0].GetString()!));
         var windows = JsonSerializer.Serialize(await host.WindowsAsync("bars"));
         Assert.Contains("S2", windows, StringComparison.Ordinal);
         Assert.DoesNotContain(Canary, windows, StringComparison.Ordinal);

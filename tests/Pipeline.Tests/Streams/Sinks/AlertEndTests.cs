@@ -7,7 +7,7 @@ namespace Pipeline.Tests.Streams.Sinks;
 
 /// <summary>A key that has fired is resolved, whatever becomes of its alert and its stream.</summary>
 [Trait("Tier", "Full")]
-public sealed class AlertEndTests : IAsyncLifetime, IDisposable
+public sealed class AlertEndTests : IAsyncLifetime
 {
     private const string Totals = "select symbol, sum(id) as size from trades group by symbol";
 
@@ -16,7 +16,7 @@ public sealed class AlertEndTests : IAsyncLifetime, IDisposable
     private StreamHost _host = null!;
     private int _seen;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _receiver = await Receiver.StartAsync();
         _host = NewHost();
@@ -27,13 +27,12 @@ public sealed class AlertEndTests : IAsyncLifetime, IDisposable
         Assert.Equal("firing A, firing B", await NewsAsync());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
         await _receiver.DisposeAsync();
+        _bed.Dispose();
     }
-
-    public void Dispose() => _bed.Dispose();
 
     [Theory]
     [InlineData(Totals, "size > 200", "resolved A, firing B")]

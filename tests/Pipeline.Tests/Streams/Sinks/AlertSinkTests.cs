@@ -116,7 +116,7 @@ public sealed class AlertSinkTests : IDisposable
         await PublishAsync("vwap > 1", _outputs.Rows(3, 150), $$""", "webhook": "{{receiver.Url}}" """);
 
         Assert.Equal(["vwap/1/input-2/3/alert-1/0", "vwap/1/input-2/3/alert-1/1"], receiver.Taken.Select(c => c.Key));
-        Assert.Equal([100, 50], receiver.Taken.Select(c => JsonDocument.Parse(c.Body).RootElement.GetProperty("alerts").GetArrayLength()));
+        Assert.Equal([100, 50], receiver.Taken.Select(c => JsonElement.Parse(c.Body).GetProperty("alerts").GetArrayLength()));
         Assert.Equal(150, (await _alerts.LatestAsync("vwap", 1_000, default)).Count);
     }
 
@@ -128,7 +128,7 @@ public sealed class AlertSinkTests : IDisposable
 
         await PublishAsync("vwap % 2 = 0", _outputs.Rows(0, 20_300), $$""", "webhook": "{{receiver.Url}}" """);
 
-        var delivered = receiver.Taken.SelectMany(call => JsonDocument.Parse(call.Body).RootElement.GetProperty("alerts").EnumerateArray());
+        var delivered = receiver.Taken.SelectMany(call => JsonElement.Parse(call.Body).GetProperty("alerts").EnumerateArray());
         Assert.Equal(expected, delivered.Select(alert => alert.GetProperty("row").GetProperty("symbol").GetString()));
         Assert.Distinct(receiver.Taken.Select(call => call.Key));
         var stored = await _alerts.LatestAsync("vwap", 20_000, default);
@@ -191,7 +191,7 @@ public sealed class AlertSinkTests : IDisposable
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?> { ["HOOK"] = "secret" }).Build();
         var faults = new List<SpecFault>();
-        var reader = SpecReader.Open(JsonDocument.Parse($$"""{ "alert": { "name": "dear", "when": {{JsonSerializer.Serialize(when)}}{{more}} } }""").RootElement, faults);
+        var reader = SpecReader.Open(JsonElement.Parse($$"""{ "alert": { "name": "dear", "when": {{JsonSerializer.Serialize(when)}}{{more}} } }"""), faults);
         var sink = new AlertSinkKind(_alerts, new WebhookSinkKind(configuration, s_here, _client), _client).Read(reader, new StreamSinkContext("vwap", "trades", 1, true, Outputs.Columns));
         reader.End();
         return (sink, faults);

@@ -258,7 +258,7 @@ public sealed class DatasetSinkTests : IDisposable
     private (IStreamSink? Sink, IReadOnlyList<SpecFault> Faults) Read(string json, bool windowed, string stream = "vwap")
     {
         var faults = new List<SpecFault>();
-        var reader = SpecReader.Open(JsonDocument.Parse(json).RootElement, faults);
+        var reader = SpecReader.Open(JsonElement.Parse(json), faults);
         var sink = new DatasetSinkKind(_bed.Sinks()).Read(reader, new StreamSinkContext(stream, "trades", 0, windowed, Outputs.Columns));
         reader.End();
         return (sink, faults);

@@ -73,7 +73,7 @@ public sealed class HubSinkTests : IDisposable
     private (IStreamSink? Sink, IReadOnlyList<SpecFault> Faults) Read(string json)
     {
         var faults = new List<SpecFault>();
-        var reader = SpecReader.Open(JsonDocument.Parse(json).RootElement, faults);
+        var reader = SpecReader.Open(JsonElement.Parse(json), faults);
         var kind = new HubSinkKind(new HubSenders(_hub, new ConfigurationBuilder().Build()));
         var sink = kind.Read(reader, new StreamSinkContext("vwap", "trades", 0, true, Outputs.Columns));
         reader.End();

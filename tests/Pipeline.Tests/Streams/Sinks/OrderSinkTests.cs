@@ -266,7 +266,7 @@ public sealed class OrderSinkTests : IDisposable
         var datasets = new DatasetSinkKind(_bed.Sinks());
         var hubs = new HubSinkKind(new HubSenders(Mock.Of<IEventHubSender>(), new ConfigurationBuilder().Build()));
         var faults = new List<SpecFault>();
-        var reader = SpecReader.Open(JsonDocument.Parse(json).RootElement, faults);
+        var reader = SpecReader.Open(JsonElement.Parse(json), faults);
         var sink = new OrderSinkKind(new BookStore(_bed.Store), datasets, hubs).Read(reader, new StreamSinkContext("orders", "trades", 0, windowed, columns));
         reader.End();
         return (sink, faults);

@@ -95,7 +95,7 @@ public sealed class UpsertSinkTests : IDisposable
     }
 
     private IStreamSink? Sink(string json, DatasetBed? bed = null) => new DatasetSinkKind((bed ?? _bed).Sinks()).Read(
-        SpecReader.Open(JsonDocument.Parse(json).RootElement, _faults), new StreamSinkContext("vwap", "trades", 0, false, Outputs.Columns));
+        SpecReader.Open(JsonElement.Parse(json), _faults), new StreamSinkContext("vwap", "trades", 0, false, Outputs.Columns));
 
     private async Task<IEnumerable<string>> RowsAsync() =>
         (await _bed.RowsAsync("bars", "symbol || ' ' || vwap")).Order(StringComparer.Ordinal);

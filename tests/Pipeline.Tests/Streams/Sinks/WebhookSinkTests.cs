@@ -74,9 +74,9 @@ public sealed class WebhookSinkTests : IDisposable
         Assert.True(receiver.Taken.Count > 2);
         Assert.All(receiver.Taken, call => Assert.True(call.Body.Length < WebhookCalls.MostBytes + 4096));
         Assert.Equal(receiver.Taken.Select((_, i) => $"vwap/1/input-2/3/{i}"), receiver.Taken.Select(c => c.Key));
-        Assert.Equal([.. Enumerable.Repeat(false, receiver.Taken.Count - 1), true], receiver.Taken.Select(c => JsonDocument.Parse(c.Body).RootElement.GetProperty("last").GetBoolean()));
+        Assert.Equal([.. Enumerable.Repeat(false, receiver.Taken.Count - 1), true], receiver.Taken.Select(c => JsonElement.Parse(c.Body).GetProperty("last").GetBoolean()));
         Assert.Equal(Enumerable.Range(0, 12_000).Select(i => $"S{i}"),
-            receiver.Taken.SelectMany(c => JsonDocument.Parse(c.Body).RootElement.GetProperty("rows").EnumerateArray().Select(r => r.GetProperty("symbol").GetString())));
+            receiver.Taken.SelectMany(c => JsonElement.Parse(c.Body).GetProperty("rows").EnumerateArray().Select(r => r.GetProperty("symbol").GetString())));
     }
 
     [Fact]

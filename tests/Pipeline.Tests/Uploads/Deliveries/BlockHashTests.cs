@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using CsCheck;
 using Pipeline.Storage;
 using Pipeline.Tests.Sql;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Uploads.Deliveries;
 

@@ -22,7 +22,7 @@ public sealed class ExportedFileStateTests : IAsyncLifetime
     private ClusterSession _session = null!;
     private DeliveryFolder _sales = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var settings = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
         {
@@ -37,7 +37,7 @@ public sealed class ExportedFileStateTests : IAsyncLifetime
         await _sales.DeliverAsync("1.csv", "shop,amount\nn,10\n");
     }
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
     public async Task State_IsTheWorstOfTheFileAndItsSources()

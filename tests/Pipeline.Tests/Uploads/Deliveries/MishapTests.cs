@@ -1,7 +1,6 @@
 using System.Globalization;
 using Pipeline.Tests.InProcess;
 using Pipeline.Tests.Storage;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Uploads.Deliveries;
 

@@ -3,7 +3,6 @@ using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
-using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Uploads.Deliveries;
 

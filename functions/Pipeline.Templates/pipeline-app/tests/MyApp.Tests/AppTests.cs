@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 
 namespace MyApp.Tests;
@@ -18,7 +17,7 @@ public sealed class AppTests(RunningApp app) : IClassFixture<RunningApp>
     [Fact]
     public async Task CountRows_OfADatasetThatIsNotThere_IsNotFound()
     {
-        using var answer = await app.Client.GetAsync("api/rows/nowhere");
+        using var answer = await app.Client.GetAsync("api/rows/nowhere", TestContext.Current.CancellationToken);
 
         Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
     }
@@ -26,12 +25,14 @@ public sealed class AppTests(RunningApp app) : IClassFixture<RunningApp>
     [Fact]
     public async Task SqlFunctions_InAQuery_AreCalled()
     {
+        var cancellation = TestContext.Current.CancellationToken;
         using var answer = await app.Client.PostAsJsonAsync("api/query", new
         {
             query = "select domain_of(value), count(*) from words('a@Example.org b@example.org') group by all",
-        });
+        }, cancellation);
 
-        Assert.Equal("""[["example.org",2]]""", (await answer.Content.ReadFromJsonAsync<JsonNode>())!["rows"]!.ToJsonString());
+        var result = await answer.Content.ReadFromJsonAsync<JsonNode>(cancellation);
+        Assert.Equal("""[["example.org",2]]""", result!["rows"]!.ToJsonString());
     }
 
     private async Task<double> HeatAsync(int ranks)

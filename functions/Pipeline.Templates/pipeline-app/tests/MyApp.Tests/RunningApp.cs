@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Pipeline;
 using Pipeline.Embedded.Hosting;
@@ -14,7 +13,7 @@ public sealed class RunningApp : IAsyncLifetime
     /// <summary>Calls the app's HTTP API as a submitter.</summary>
     public HttpClient Client { get; } = new();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
         {
@@ -28,7 +27,7 @@ public sealed class RunningApp : IAsyncLifetime
         Client.DefaultRequestHeaders.Add("x-functions-key", _host.SubmitterKey);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Client.Dispose();
         if (_host is not null)
