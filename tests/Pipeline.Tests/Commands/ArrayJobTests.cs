@@ -181,7 +181,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
     [Theory]
     [Trait("Tier", "Full")]
     [InlineData("0.2", "test {task} != 4 -a {task} != 9", ExitCode.Ok, "2 of 10 tasks failed")]
-    [InlineData("0.3", "test {task} -gt 3", ExitCode.Ok, "3 of 10 tasks failed")]
+    [InlineData("0.3", "test {task} -ge 3", ExitCode.Ok, "3 of 10 tasks failed")]
     [InlineData("0.19", "test {task} != 4 -a {task} != 9", ExitCode.JobFailed, "2 of 10 tasks failed")]
     [InlineData("1", "false", ExitCode.JobFailed, "10 of 10 tasks failed")]
     [InlineData("0", "ln -s /etc/hostname out.txt", ExitCode.JobFailed, "leads out of the working folder")]
