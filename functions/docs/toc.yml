@@ -274,6 +274,8 @@
     items:
     - name: Upgrade
       href: operate/upgrade/overview.md
+    - name: Upgrade to 1.7
+      href: operate/upgrade/1.7.md
     - name: Upgrade to 1.6
       href: operate/upgrade/1.6.md
     - name: Upgrade to 1.5
