@@ -16,6 +16,8 @@ internal sealed class RunningWorker : IAsyncDisposable
     private readonly ILoggerFactory _loggers;
     private readonly Process _process;
     private readonly Queue<string> _lastLines = new();
+    private Task? _stopped;
+    private object? _stopGate;
 
     private RunningWorker(Process process, ILoggerFactory loggers)
     {
@@ -88,8 +90,10 @@ internal sealed class RunningWorker : IAsyncDisposable
         return Succeeded(await Channel.AskAsync("invocationRequest", invocation, "invocationResponse"));
     }
 
-    /// <summary>Asks the process to end, and ends it if it does not.</summary>
-    public async ValueTask DisposeAsync()
+    /// <summary>Asks the process to end, and ends it if it does not. Its own exit and the host's stop may both call this.</summary>
+    public ValueTask DisposeAsync() => new(LazyInitializer.EnsureInitialized(ref _stopped, ref _stopGate, StopAsync));
+
+    private async Task StopAsync()
     {
         Channel.Tell("workerTerminate", new JsonObject { ["gracePeriod"] = $"{s_grace.TotalSeconds}s" });
         await Ended.WaitAsync(s_grace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
