@@ -3,7 +3,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>Keeps the periods after which rows leave datasets, and removes those whose time is over: a file goes once the newest of its rows is too old.</summary>
+/// <summary>Keeps the periods after which rows leave datasets, and removes the rows that have expired.</summary>
 public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, DatasetListing listing, DatasetCatalog catalog, TimeProvider time)
 {
     /// <summary>The period of a dataset; null where it keeps its rows.</summary>
@@ -30,33 +30,59 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         await store.WriteJsonAsync(DatasetFolders.Container, RowRetention.PathOf(dataset), retention, null, ct);
     }
 
-    /// <summary>Removes the files of a dataset whose rows are all too old, in one commit. Earlier versions can be read as long as after any other change.</summary>
-    /// <returns>How many files left it.</returns>
+    /// <summary>Removes a dataset's expired rows. Earlier versions can be read as long as after any other change.</summary>
+    /// <returns>How many files were removed or rewritten.</returns>
     public async Task<int> SweepAsync(string dataset, CancellationToken ct)
     {
-        if (await FindAsync(dataset, ct) is not { } retention || await tables.FindAsync(dataset, ct) is null) return 0;
+        if (await FindAsync(dataset, ct) is not { } retention) return 0;
+        if (await tables.FindAsync(dataset, ct) is not { } table || ClosedTable.Is(table)) return 0;
         var before = (time.GetUtcNow() - retention.Keep).UtcDateTime;
+        var changed = await RemoveWholeFilesAsync(dataset, retention.Column, before, ct);
+        var eraser = new TableEraser(store, tables, listing, catalog, catalog.Footers, new ParquetFetcher(store, catalog.Footers), time);
+        changed += await eraser.DeleteAsync(dataset, columns => ExpiredRows(columns, retention.Column, before), ct);
+        if (changed > 0 && await tables.FindAsync(dataset, ct) is { } after) await listing.Upkeep.VacuumAsync(after, ct);
+        return changed;
+    }
+
+    // Their statistics show that all their rows have expired, so they are not read.
+    private async Task<int> RemoveWholeFilesAsync(string dataset, string column, DateTime before, CancellationToken ct)
+    {
         var removed = 0;
-        var after = await tables.CommitAsync(dataset, table =>
+        await tables.CommitAsync(dataset, table =>
         {
             var open = ClosedTable.Is(table) ? null : table;
-            var files = open?.Files.Values.Where(f => NewestOf(open, f, retention.Column) < before).ToList() ?? [];
+            var files = open?.Files.Values.Where(f => NewestOf(open, f, column) < before).ToList() ?? [];
             removed = files.Count;
             return files.Count == 0 ? null : new TableChange("DELETE") { Removed = files };
         }, ct);
-        if (removed > 0 && after is not null) await listing.Upkeep.VacuumAsync(after, ct);
         return removed;
     }
 
-    // Null where nobody knows, and the file stays.
+    // A date expires with the end of its day, and a null never does.
+    private static SubjectSql? ExpiredRows(IReadOnlyList<ColumnSchema> columns, string name, DateTime before)
+    {
+        if (columns.FirstOrDefault(c => NameScope.Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.Type)) return null;
+        var moment = (column.Type == "DATE" ? before.AddDays(-1) : before).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+        var limit = column.Type == "TIMESTAMP WITH TIME ZONE" ? $"TIMESTAMPTZ '{moment}+00'" : $"TIMESTAMP '{moment}'";
+        var (min, nulls) = (SqlText.Name($"min_{column.Name}"), SqlText.Name($"nulls_{column.Name}"));
+        return new SubjectSql(
+            $"coalesce({SqlText.Name(column.Name)} < {limit}, false)", [column],
+            new ScanFilter(null, $"coalesce({min} < {limit}, {nulls} IS DISTINCT FROM row_count)", [column], []),
+            new ScanFilter(null, "false", [column], []));
+    }
+
+    // Null where the statistics do not say, or a row has no time.
     private static DateTime? NewestOf(DeltaSnapshot table, DeltaAdd file, string name)
     {
         if (table.Columns.FirstOrDefault(c => NameScope.Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.SqlType))
             return null;
         var newest = table.Metadata.PartitionColumns.Contains(column.Name)
             ? file.PartitionValues.GetValueOrDefault(column.StoredName)
-            : DeltaStatistics.Read(file.Stats, [new ColumnSchema(column.Name, column.SqlType)])?.Columns.GetValueOrDefault(column.Name)?.Max;
+            : NewestOf(DeltaStatistics.Read(file.Stats, [new ColumnSchema(column.Name, column.SqlType)]), column.Name);
         if (!DateTime.TryParse(newest, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at)) return null;
         return column.SqlType == "DATE" ? at.AddDays(1) : at;
     }
+
+    private static string? NewestOf(RowGroupStatistics? file, string column) =>
+        file?.Columns.GetValueOrDefault(column) is { NullCount: 0 } values ? values.Max : null;
 }

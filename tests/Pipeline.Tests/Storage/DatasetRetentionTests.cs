@@ -3,7 +3,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.Tests.Storage;
 
-/// <summary>Rows leave a dataset when their time is over, file by file.</summary>
+/// <summary>Rows leave a dataset when their time is over.</summary>
 public sealed class DatasetRetentionTests : IDisposable
 {
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 6, 1, 0, 0, 0, TimeSpan.Zero));
@@ -20,20 +20,23 @@ public sealed class DatasetRetentionTests : IDisposable
 
     [Theory]
     [InlineData("TIMESTAMP")]
+    [InlineData("TIMESTAMPTZ")]
     [InlineData("DATE")]
-    public async Task Sweep_FilesWhoseRowsAreAllTooOld_LeaveInOneCommit(string type)
+    public async Task Sweep_RemovesEveryExpiredRow_AlsoBesideRecentOnes(string type)
     {
         await AddAsync("a", $"select 1 as id, '2026-01-01'::{type} as day union all select 2, '2026-03-01'::{type}");
         await AddAsync("b", $"select 3 as id, '2026-01-01'::{type} as day union all select 4, '2026-05-30'::{type}");
-        await AddAsync("c", $"select 5 as id, NULL::{type} as day");
+        await AddAsync("c", $"select 5 as id, NULL::{type} as day union all select 6, '2015-01-01'::{type}");
+        await AddAsync("e", $"select 7 as id, '2026-05-02'::{type} as day");
         await _retention.SetAsync("d", new RowRetention("Day", TimeSpan.FromDays(30)), default);
 
-        Assert.Equal(1, await _retention.SweepAsync("d", default));
+        Assert.Equal(3, await _retention.SweepAsync("d", default));
 
-        Assert.Equal(["3", "4", "5"], (await _bed.RowsAsync("d", "id")).Order());
+        Assert.Equal(["4", "5", "7"], (await _bed.RowsAsync("d", "id")).Order());
         Assert.Equal(0, await _retention.SweepAsync("d", default));
         _time.Advance(TimeSpan.FromDays(60));
-        Assert.Equal(1, await _retention.SweepAsync("d", default));
+        Assert.Equal(2, await _retention.SweepAsync("d", default));
+        Assert.Equal(["5"], await _bed.RowsAsync("d", "id"));
         await _retention.SetAsync("d", null, default);
         Assert.Null(await _retention.FindAsync("d", default));
     }

@@ -60,14 +60,17 @@ public sealed class TableEraser(
             ? (await HoldersAsync(snapshot, sql, visible: true, [], ct)).Sum(holder => holder.Rows) : 0;
 
     /// <summary>Deletes those rows from the current version alone, as far as the table's rules allow it.</summary>
-    internal async Task DeleteAsync(string dataset, Func<IReadOnlyList<ColumnSchema>, SubjectSql?> condition, CancellationToken ct)
+    /// <returns>The number of files that had such rows.</returns>
+    internal async Task<int> DeleteAsync(string dataset, Func<IReadOnlyList<ColumnSchema>, SubjectSql?> condition, CancellationToken ct)
     {
         var clean = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
+        var files = 0;
         for (var attempt = 1; attempt <= Attempts; attempt++)
         {
-            if (await SnapshotAsync(dataset, ct) is not { } snapshot || condition(snapshot.Table("t").Columns) is not { } sql) return;
+            if (await SnapshotAsync(dataset, ct) is not { } snapshot || condition(snapshot.Table("t").Columns) is not { } sql) return files;
             var holders = await HoldersAsync(snapshot, sql, visible: true, clean, ct);
-            if (holders.Count == 0 || await tables.FindAsync(dataset, ct) is not { } table) return;
+            if (holders.Count == 0 || await tables.FindAsync(dataset, ct) is not { } table) return files;
+            files = holders.Count;
             await ReplaceAsync(table, snapshot.Table("t"), sql, [.. holders.Select(holder => holder.File)], ct, isErasure: false);
         }
 
