@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
@@ -13,15 +14,34 @@ public sealed class ImportAttemptsTests
     private MemoryStore _store = new();
 
     [Fact]
-    public async Task Run_AfterTwoCrashes_RejectsOnlyThatPart()
+    public async Task Run_AfterThreeCrashes_RejectsOnlyThatPart()
     {
+        await CrashAsync(s_part);
         await CrashAsync(s_part);
         await CrashAsync(s_part);
 
         var error = await Assert.ThrowsAsync<DamagedFileException>(() => RunAsync(s_part, () => throw new InvalidOperationException()));
 
-        Assert.Contains("'t/a.json' cannot be read: The process ended abruptly twice", JobFaults.Describe(error, "read")!.Message);
+        Assert.Contains("'t/a.json' cannot be read: The process ended abruptly three times", JobFaults.Describe(error, "read")!.Message);
         Assert.Equal(1, await RunAsync(s_part with { Part = 1 }, () => Task.FromResult(1)));
+    }
+
+    [Fact]
+    public async Task Run_AfterTwoCrashes_ReadsAgainOnceTheProcessHasStayedUp()
+    {
+        await CrashAsync(s_part);
+        await CrashAsync(s_part);
+        var time = new FakeTimeProvider();
+        using var process = new ImportAttempts(time);
+
+        var running = process.RunAsync(_store, s_part, "t/a.json", () => Task.FromResult(1), default);
+        time.Advance(TimeSpan.FromSeconds(29));
+
+        // A kill at this moment would leave no further marker.
+        Assert.Equal((false, 2), (running.IsCompleted, _store.Paths(JobFiles.Container).Count));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(1, await running);
+        Assert.Empty(_store.Paths(JobFiles.Container));
     }
 
     [Fact]
@@ -67,7 +87,7 @@ public sealed class ImportAttemptsTests
         var other = s_part with { File = 1 };
         await CrashAsync(s_part);
         await CrashAsync(other);
-        using var process = new ImportAttempts();
+        using var process = StableProcess();
         var read = new TaskCompletionSource<int>();
 
         var both = Task.WhenAll(new[] { s_part, other }.Select(p => process.RunAsync(_store, p, "t/a.json", () => read.Task, default)));
@@ -78,15 +98,23 @@ public sealed class ImportAttemptsTests
         Assert.Empty(_store.Paths(JobFiles.Container));
     }
 
+    private static ImportAttempts StableProcess()
+    {
+        var time = new FakeTimeProvider();
+        var process = new ImportAttempts(time);
+        time.Advance(TimeSpan.FromMinutes(1));
+        return process;
+    }
+
     private async Task CrashAsync(ImportPart part)
     {
-        using var process = new ImportAttempts();
+        using var process = StableProcess();
         _store = await process.RunAsync(_store, part, "t/a.json", () => Task.FromResult(_store.Copy()), default);
     }
 
     private async Task<int> RunAsync(ImportPart part, Func<Task<int>> read, CancellationToken ct = default)
     {
-        using var process = new ImportAttempts();
+        using var process = StableProcess();
         return await process.RunAsync(_store, part, "t/a.json", read, ct);
     }
 }
