@@ -15,7 +15,7 @@ internal static class NetCdfLowering
     /// <param name="open">Its tables. The first reference to one replaces it, and a reference to other variables adds a variant.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <exception cref="SqlException">The query is not valid.</exception>
-    /// <exception cref="StorageException">The files do not align.</exception>
+    /// <exception cref="StorageException">The files do not align, or a sum would count values several times.</exception>
     public static async Task<string> ResolveAsync(string sql, List<OpenTable> open, CancellationToken ct)
     {
         if (!open.Exists(table => table.Dataset.NetCdf is not null)) return sql;
@@ -31,7 +31,8 @@ internal static class NetCdfLowering
             foreach (var (number, same) in references.GroupBy(KeyOf).Index())
             {
                 var first = same.First();
-                var cells = table.Dataset.NetCdf!.Select(new CellRequest(first.Named, first.HasStar, first.CountsRows), binder.Sums);
+                var request = new CellRequest(first.Named, first.HasStar, first.CountsRows);
+                var cells = table.Dataset.NetCdf!.Select(request, [.. same.SelectMany(binder.SumsOver)]);
                 var name = number == 0 ? table.Schema.Name : $"{table.Schema.Name} ({SqlText.Number(open.Count)})";
                 if (number == 0) open[open.IndexOf(table)] = table.With(cells, name);
                 else open.Add(table.With(cells, name));

@@ -33,14 +33,16 @@ internal sealed class CellSelection
     /// <inheritdoc cref="Members.Warning"/>
     public string? MemberWarning { get; init; }
 
-    /// <summary>A warning if a sum over some columns counts their values several times, unlike xarray's; otherwise null.</summary>
-    public string? DescribeRepeats(IReadOnlyList<string> names)
+    /// <summary>Checks that a sum over some columns counts each of their values once, as xarray's does.</summary>
+    /// <exception cref="NetCdfException">It would count them several times.</exception>
+    public void CheckSum(IReadOnlyList<string> names)
     {
         var summed = _all.FindAll(column => names.Contains(column.Name, StringComparer.OrdinalIgnoreCase));
         var lacked = Dimensions.Where((name, axis) => Varies(axis) && !summed.Exists(column => column.Dimensions.Contains(name))).ToList();
-        if (lacked.Count == 0 || summed.Find(column => !column.IsLabel) is not { } repeated) return null;
-        return $"The values of '{repeated.Spelling}' repeat along {NetCdfException.Quote(lacked)}, which other columns of the query have. "
-            + "To count each value once, aggregate that variable in a subquery of its own.";
+        if (lacked.Count == 0 || summed.Find(column => !column.IsLabel) is not { } repeated) return;
+        throw new NetCdfException(
+            $"The values of '{repeated.Spelling}' repeat along {NetCdfException.Quote(lacked)}, which other columns of the query have. "
+            + "To count each value once, aggregate that variable in a subquery of its own.");
     }
 
     /// <summary>Bounds of a column's values in a slab, as SQL writes them; null if they are unknown, or some values are missing.</summary>

@@ -12,6 +12,7 @@ internal sealed class ArrayBinder
 
     private readonly JsonObject _query;
     private readonly TreeEditor _editor;
+    private readonly List<JsonObject> _sums;
     private readonly Dictionary<JsonObject, ArrayReference> _arrays = [];
     private readonly Dictionary<JsonObject, IReadOnlyList<ColumnSchema>> _tables = [];
 
@@ -27,7 +28,7 @@ internal sealed class ArrayBinder
         var nodes = _query.Everything().ToList();
         foreach (var reference in _arrays.Values) BindUnnamed(reference);
         foreach (var column in nodes.Where(node => node.IsExpression("COLUMN_REF"))) Bind(column);
-        Sums = [.. nodes.Where(node => s_sums.Contains(node.Text("function_name")) && !node.Flag("distinct")).Select(NamesIn)];
+        _sums = nodes.FindAll(node => s_sums.Contains(node.Text("function_name")) && !node.Flag("distinct"));
 
         void Add(JsonObject table)
         {
@@ -44,14 +45,18 @@ internal sealed class ArrayBinder
     /// <summary>The references to aliases and to columns of subqueries, whose origins are not known.</summary>
     public List<JsonObject> Indirect { get; } = [];
 
-    /// <summary>For each aggregate whose result changes if rows repeat, the names of the columns in it.</summary>
-    public IReadOnlyList<IReadOnlyList<string>> Sums { get; }
+    /// <summary>For each aggregate whose result may change if the rows of a reference repeat, the names of the columns in it.</summary>
+    /// <remarks>An aggregate of an array's own columns reads the tables of its SELECT. One over a subquery's may read any.</remarks>
+    public IEnumerable<IReadOnlyList<string>> SumsOver(ArrayReference reference) =>
+        from sum in _sums
+        let columns = ColumnsIn(sum)
+        where ScopesOf(sum).FirstOrDefault() == ScopesOf(reference.Node).FirstOrDefault() || !columns.TrueForAll(Bound.ContainsKey)
+        select columns.ConvertAll(column => column.Texts("column_names")[^1]);
 
     public static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
 
-    private static List<string> NamesIn(JsonObject call) =>
-        [.. call.Objects("children").SelectMany(argument => argument.Everything())
-            .SelectMany(node => node.Texts("column_names").TakeLast(1))];
+    private static List<JsonObject> ColumnsIn(JsonObject call) =>
+        [.. call.Objects("children").SelectMany(argument => argument.Everything()).Where(node => node.IsExpression("COLUMN_REF"))];
 
     private static IEnumerable<JsonObject> ScopesOf(JsonObject node) => node.Ancestors().Where(above => above.Type() == "SELECT_NODE");
 

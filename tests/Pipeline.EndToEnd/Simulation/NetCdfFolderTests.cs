@@ -40,6 +40,7 @@ public sealed class NetCdfFolderTests : IDisposable
     private static readonly (string Sql, string Expected)[] s_errors =
     [
         ("select sum(pr * tas) from 'lake:grids'", "'pr.nc' and 'tas.nc' do not align: their coordinates of 'lat' differ"),
+        ("select sum(pr), sum(vectors) from 'lake:helper'", "'pr' repeat along 'three'"),
         ("from 'lake:noon'", "do not align: their coordinates of 'time' differ"),
         ("select sum(pr) from 'lake:twice'", "'pr_2050.nc' and 'pr_2051.nc' overlap along 'time'"),
         ("select avg(tas) from 'lake:rates'", "'day.nc' and 'month.nc' cover one period at different frequencies"),
@@ -90,8 +91,6 @@ public sealed class NetCdfFolderTests : IDisposable
         Assert.Contains(
             "The column 'file' tells them apart", await WarningsAsync("select avg(tas) from 'lake:models'"), StringComparison.Ordinal);
         Assert.Contains("'mask', which count once", await WarningsAsync("select sum(mask) from 'lake:masked'"), StringComparison.Ordinal);
-        Assert.Contains(
-            "'pr' repeat along 'three'", await WarningsAsync("select sum(pr), sum(vectors) from 'lake:helper'"), StringComparison.Ordinal);
         Assert.Contains(
             """["tas","DOUBLE","YES",null,null,null,"time, lat","K",null,"Heat"]""", $"{await AskAsync(app, "describe 'lake:noon'")}",
             StringComparison.Ordinal);
