@@ -1,16 +1,17 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.RegularExpressions;
 
 namespace Pipeline;
 
 /// <summary>Prevents CSV injection: a string that a spreadsheet would evaluate as a formula gets a leading apostrophe.</summary>
-internal static class CsvFormulas
+internal static partial class CsvFormulas
 {
     /// <summary>Escapes a column name or a string value. One that looks escaped is escaped too, so that it can be told apart.</summary>
     [return: NotNullIfNotNull(nameof(text))]
-    public static string? Escape(string? text) => IsFormula(text.AsSpan().TrimStart('\'')) ? $"'{text}" : text;
+    public static string? Escape(string? text) => IsFormula(text) || MayBeEscaped(text) ? $"'{text}" : text;
 
-    /// <summary>Whether <see cref="Escape"/> can have put the first character there.</summary>
-    public static bool MayBeEscaped(ReadOnlySpan<char> text) => text is ['\'', ..] && IsFormula(text.TrimStart('\''));
+    /// <summary>Whether the first character can be an escape. Other programs also escape numbers and phone numbers.</summary>
+    public static bool MayBeEscaped(ReadOnlySpan<char> text) => text is ['\'', ..] && StartsLikeFormula(text.TrimStart('\''));
 
     /// <summary>Whether a leading apostrophe has a closing one, as in <c>'-5 is cold' he said</c>.</summary>
     public static bool IsQuotation(ReadOnlySpan<char> text)
@@ -30,8 +31,11 @@ internal static class CsvFormulas
     public static bool AppliesTo(string type) =>
         type is "VARCHAR" or "JSON" || (type.StartsWith("ENUM", StringComparison.Ordinal) && !type.EndsWith(']'));
 
-    /// <summary>Whether a spreadsheet would evaluate a string.</summary>
-    public static bool IsFormula(ReadOnlySpan<char> text) => text is [var first, _, ..] && IsTrigger(first);
+    /// <summary>Whether a spreadsheet would run a string. A signed number or a phone number can call no function and name no cell.</summary>
+    public static bool IsFormula(ReadOnlySpan<char> text) => StartsLikeFormula(text) && !NumberOrPhone().IsMatch(text);
 
-    private static bool IsTrigger(char first) => first is '=' or '+' or '-' or '@' or '\t' or '\r';
+    private static bool StartsLikeFormula(ReadOnlySpan<char> text) => text is ['=' or '+' or '-' or '@' or '\t' or '\r', _, ..];
+
+    [GeneratedRegex(@"\A(?:[+-][.,]?[0-9][0-9.,]*(?:[eE][+-]?[0-9]+)?|\+\(?[0-9][0-9 ()./-]*)\z")]
+    private static partial Regex NumberOrPhone();
 }

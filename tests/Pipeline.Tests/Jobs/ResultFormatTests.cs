@@ -45,7 +45,12 @@ public sealed class ResultFormatTests : IDisposable
 
     [Theory]
     [InlineData("=1+1", "a\r\n'=1+1\r\n")]
-    [InlineData("+49 30 1", "a\r\n'+49 30 1\r\n")]
+    [InlineData("+49 30 1", "a\r\n+49 30 1\r\n")]
+    [InlineData("+1 (555) 010-4477", "a\r\n+1 (555) 010-4477\r\n")]
+    [InlineData("-1.5e3", "a\r\n-1.5e3\r\n")]
+    [InlineData("-1+A1", "a\r\n'-1+A1\r\n")]
+    [InlineData("+1-SUM(A1)", "a\r\n'+1-SUM(A1)\r\n")]
+    [InlineData("''+49", "a\r\n''+49\r\n")]
     [InlineData("-5 °C", "\uFEFFa\r\n'-5 °C\r\n")]
     [InlineData("@sum", "a\r\n'@sum\r\n")]
     [InlineData("-", "a\r\n-\r\n")]
