@@ -27,7 +27,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
 
     private readonly LoadOptions _options = LoadOptions.Of(table, dataset);
 
-    /// <summary>The files that were copied, by name. Nobody reads their warnings, so they are held to more than uploads.</summary>
+    /// <summary>The files that were copied, by name.</summary>
     public IReadOnlyDictionary<string, Delivery> Copies { get; init; } = new Dictionary<string, Delivery>();
 
     /// <summary>The files that were uploaded, by name. Of any other file, only its footer is known.</summary>
@@ -155,7 +155,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
 
         if (record.Rows == 0 || (policy is null && HasOptionalColumns(record))) return null;
         var remedy = $"run {Statement(record, "missing_columns", "warn")}.";
-        if (added.Count > 0 && absent.Count > 0 && policy is null && Copies.ContainsKey(record.Name))
+        if (added.Count > 0 && absent.Count > 0 && policy is null)
         {
             throw Rejected(record, "seems to have a renamed or missing header: "
                 + $"it lacks {ReadReport.Names([.. absent.Select(column => column.Name)])} "

@@ -17,6 +17,8 @@ internal enum ReadDefectKind
 
     /// <summary>Formulas of a workbook have no saved result.</summary>
     UnsavedFormulas,
+
+    /// <summary>Only in files that version 1.6 or earlier has loaded. Readers now reject subtotals.</summary>
     Subtotals,
 
     /// <summary>The last row has no label, date or key, and has the sum of a column.</summary>

@@ -151,12 +151,30 @@ public sealed class TextTableTests : IDisposable
     [InlineData("a,b\nw,0\nx,1\ny,2\n\"7\" oak\",3\n\"8\"\" elm\",4\n", "A value in line 5 begins with a quote, but no quote closes")]
     [InlineData("a;b\n\"x;1\ny;2\nz;3\nw;4\n5;\"two\nlines\"\n", "Line 7 has a quote and too few values")]
     [InlineData("shop;sales\na;1,5\nb;2,5\nTotal:;4\n", "Line 4 is the total of the rows above it.")]
+    [InlineData("region,shop,n\nnorth,a,10\nnorth,b,20\nnorth Total,,30\nsouth,c,1\nsouth Total,,1\nGrand Total,,31\n", "Line 4 is a subtotal")]
+    [InlineData("day,shop,n\n2026-01-01,a,10\n2026-01-01,b,20\n,Subtotal,30\n2026-01-02,c,1\n", "Line 4 is a subtotal")]
+    [InlineData("day,shop,n\n2026-01-01,a,10\n2026-01-01,b,20\n2026-01-01,Subtotal,30\n2026-01-02,c,1\n", "Line 4 is a subtotal")]
+    [InlineData("Ort;Laden;n\nNord;a;1,5\nNord Ergebnis;;1,5\nOst;b;2,5\n", "Line 3 is a subtotal")]
+    [InlineData("lieu,n\nnord,1\nnord,2\nTotal nord,3\n", "Line 4 is a subtotal")]
     [InlineData("", "It has no rows.")]
     public async Task Convert_WhatCannotBeTold_IsRefusedWithItsCause(string text, string cause)
     {
         var e = await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(Encoding.UTF8.GetBytes(text)));
 
         Assert.StartsWith($"'a.csv' cannot be read: {cause}", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Convert_NamesThatOnlyLookLikeSubtotals_AreRows() => Assert.Equal(
+        "Ghost|1990 Total Recall|1990 Heat|1995 Sum of All Fears|2002",
+        RowsOf(await ConvertAsync("title,year\nGhost,1990\nTotal Recall,1990\nHeat,1995\nSum of All Fears,2002\n"u8.ToArray())));
+
+    [Fact]
+    public async Task Convert_OneEndlessLine_IsRefusedForItsLength()
+    {
+        var e = await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(Encoding.UTF8.GetBytes(new string('x', 300_000))));
+
+        Assert.Contains("Its first line has more than 262,144 characters.", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -56,7 +56,13 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     {
         var buffer = new char[SampleCharacters];
         var sample = new string(buffer, 0, text.ReadBlock(buffer));
-        if (sample.Length == buffer.Length) sample = sample[..(sample.LastIndexOf('\n') + 1)];
+        if (sample.Length == buffer.Length)
+        {
+            sample = sample.AsSpan().LastIndexOfAny('\n', '\r') is >= 0 and var end ? sample[..(end + 1)]
+                : throw new FormatException(
+                    $"Its first line has more than {SampleCharacters:N0} characters. Save it as a table with one row on each line.");
+        }
+
         // Spreadsheets write and read such a line.
         var named = sample.TrimStart('"') is ['s', 'e', 'p', '=', var character, ..] ? character : (char?)null;
         var given = context.Options.Separator ?? named;

@@ -8,6 +8,9 @@ namespace Pipeline.Storage;
 /// </summary>
 internal static class TextTable
 {
+    // The label of a subtotal is among a row's first values.
+    private const int MaxLabelPosition = 3;
+
     /// <summary>Converts a text file, which is not compressed.</summary>
     /// <exception cref="FormatException">It is no table; the message says where, and what to do.</exception>
     public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
@@ -50,14 +53,14 @@ internal static class TextTable
     /// <param name="ct">Stops the work.</param>
     /// <param name="isTail">Whether the lines are the file's last ones, and the columns lack some rows above them.</param>
     /// <returns>The number of rows.</returns>
-    /// <exception cref="FormatException">A row is corrupt, or the total of the others.</exception>
+    /// <exception cref="FormatException">A row is corrupt, a subtotal, or the total of the others.</exception>
     public static long Profile(
         TextReader text, TextDialect dialect, List<TextColumn> columns, ReadReport report, CancellationToken ct, bool isTail = false)
     {
         using var reader = new TextCells(text, dialect);
-        // A row that starts with "Total" counts only once it is clear that it is not the sum of those above.
+        // A row with a label such as "Total" counts only once it is clear that it is not the sum of those above.
         var total = new List<(CellKind Kind, string Text)>();
-        var totalLine = 0L;
+        var (totalLine, startsWithTotal) = (0L, false);
         var rows = 0L;
         ReadDefect? ofLastRow = null;
         for (; reader.Read(); rows++)
@@ -65,9 +68,10 @@ internal static class TextTable
             ct.ThrowIfCancellationRequested();
             AddTotal();
             CheckWidth(reader, columns.Count, dialect);
-            var isTotal = TextValues.IsTotal(reader.FirstValue);
+            var isTotal = HasSubtotalLabel(reader);
+            startsWithTotal = isTotal && TextValues.IsTotal(reader.FirstValue);
             if (isTotal) totalLine = reader.Line;
-            ofLastRow = isTotal ? null : LastRow.FindDefect(reader, columns, knowsSums: !isTail);
+            ofLastRow = startsWithTotal ? null : LastRow.FindDefect(reader, columns, knowsSums: !isTail);
             for (var i = 0; i < columns.Count; i++)
             {
                 var cell = reader[i];
@@ -76,7 +80,7 @@ internal static class TextTable
             }
         }
 
-        if (columns.Zip(TotalNumbers()).Any(c => c.First.Point.IsSum(c.Second) || c.First.Comma.IsSum(c.Second)))
+        if (startsWithTotal && columns.Zip(TotalNumbers()).Any(c => c.First.Point.IsSum(c.Second) || c.First.Comma.IsSum(c.Second)))
         {
             var label = total.Select(cell => cell.Text.Trim()).First(text => text.Length > 0);
             throw new FormatException($"Line {totalLine} is the total of the rows above it. Delete it, as it would be counted twice, "
@@ -93,7 +97,12 @@ internal static class TextTable
         void AddTotal()
         {
             if (total.Count == 0) return;
-            if (IsSubtotal(columns, TotalNumbers())) report.Add(new ReadDefect(ReadDefectKind.Subtotals));
+            if (IsSubtotal(columns, TotalNumbers()))
+            {
+                throw new FormatException($"Line {totalLine} is a subtotal of the rows above it, which would be counted twice. "
+                    + "Delete the subtotal rows, in Excel with Data > Subtotal > Remove All.");
+            }
+
             foreach (var (column, (kind, value)) in columns.Zip(total))
             {
                 column.Add(new Cell(kind, value));
@@ -178,11 +187,25 @@ internal static class TextTable
         }
     }
 
-    // A shop may be called Total, so all numbers of the row must be sums.
+    private static bool HasSubtotalLabel(TextCells row)
+    {
+        for (var (i, values) = (0, 0); i < row.Count && values < MaxLabelPosition; i++)
+        {
+            if (row[i].Text.Trim() is not { IsEmpty: false } value) continue;
+            if (TextValues.IsSubtotal(value)) return true;
+            values++;
+        }
+
+        return false;
+    }
+
+    // A shop may be called Total, so all numbers of the row must be sums. Below a single row, equal numbers in a full row may be chance.
     private static bool IsSubtotal(List<TextColumn> columns, List<string> row)
     {
         var numbers = columns.Zip(row).Where(cell => TextValues.IsNumber(cell.Second)).ToList();
-        return numbers.Count > 0 && numbers.TrueForAll(n => n.First.Point.IsSubtotal(n.Second) || n.First.Comma.IsSubtotal(n.Second));
+        var minCells = row.Contains("") ? 1 : 2;
+        return numbers.Count > 0
+            && numbers.TrueForAll(n => n.First.Point.IsSubtotal(n.Second, minCells) || n.First.Comma.IsSubtotal(n.Second, minCells));
     }
 
     // Names of several lines are common in spreadsheets, and of no use in SQL.

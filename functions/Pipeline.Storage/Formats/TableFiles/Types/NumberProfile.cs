@@ -11,6 +11,7 @@ internal sealed class NumberProfile(DecimalMark mark)
 
     private double _sum;
     private double _sectionSum;
+    private long _sectionCount;
     private long _count;
     private int? _writtenDecimals;
     private bool _hasSameDecimals = true;
@@ -65,10 +66,11 @@ internal sealed class NumberProfile(DecimalMark mark)
         && number != 0 && Math.Abs(number - _sum) <= Math.Abs(number) * 1e-9;
 
     /// <summary>Whether a value is the sum of the cells since the last <see cref="EndSection"/>.</summary>
-    public bool IsSubtotal(ReadOnlySpan<char> value) => Fits && TextValues.TryNumber(value, mark, out var number)
+    public bool IsSubtotal(ReadOnlySpan<char> value, int minCells) =>
+        Fits && _sectionCount >= minCells && TextValues.TryNumber(value, mark, out var number)
         && number != 0 && Math.Abs(number - _sectionSum) <= Math.Abs(number) * 1e-9;
 
-    public void EndSection() => _sectionSum = 0;
+    public void EndSection() => (_sectionSum, _sectionCount) = (0, 0);
 
     /// <summary>Adds a cell that is infinite or NaN.</summary>
     public void AddNonFinite() => HasFractions = HasNonFinite = true;
@@ -98,6 +100,7 @@ internal sealed class NumberProfile(DecimalMark mark)
         var number = TextNumbers.ToDouble(plain);
         _sum += number;
         _sectionSum += number;
+        _sectionCount++;
         _count++;
         return number;
     }

@@ -13,11 +13,12 @@ internal static class TextValues
         new HashSet<string>(["NA", "N/A", "#N/A", "null", "none", "nan", "-", "--", "?"], StringComparer.OrdinalIgnoreCase)
             .GetAlternateLookup<ReadOnlySpan<char>>();
 
-    private static readonly HashSet<string> s_totals = new(StringComparer.OrdinalIgnoreCase)
-    {
+    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> s_totals = new HashSet<string>(
+    [
         "total", "totals", "grand total", "sum", "summe", "gesamt", "gesamtsumme", "insgesamt", "somme", "totale", "suma", "totaal",
         "итого", "合計", "总计", "subtotal", "sub-total", "zwischensumme", "sous-total", "subtotale", "subtotaal", "小計", "小计",
-    };
+        "ergebnis", "gesamtergebnis", "итог", "集計", "汇总",
+    ], StringComparer.OrdinalIgnoreCase).GetAlternateLookup<ReadOnlySpan<char>>();
 
     private static readonly string[] s_months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
@@ -26,7 +27,11 @@ internal static class TextValues
         value.IsEmpty || (value.Length <= 4 && !char.IsAsciiDigit(value[0]) && s_nullMarkers.Contains(value));
 
     /// <summary>Whether a row that begins so may be the total of those above it.</summary>
-    public static bool IsTotal(ReadOnlySpan<char> value) => value.Length < 20 && s_totals.Contains(value.TrimEnd(':').ToString());
+    public static bool IsTotal(ReadOnlySpan<char> value) => value.Length < 20 && s_totals.Contains(value.TrimEnd(':'));
+
+    /// <summary>Whether a value may label a subtotal. Excel writes "north Total", and in some languages "Total north".</summary>
+    public static bool IsSubtotal(ReadOnlySpan<char> value) => IsTotal(value)
+        || (value.IndexOf(' ') is > 0 and var space && (IsTotal(value[..space]) || IsTotal(value[(value.LastIndexOf(' ') + 1)..])));
 
     /// <summary>Reads <c>true</c> or <c>false</c>.</summary>
     public static bool TryTruth(ReadOnlySpan<char> value, out bool truth)
