@@ -232,6 +232,9 @@ internal sealed class SqlParser(DuckDbSession session)
             "serialization" => new SqlException(SqlErrorKind.Forbidden, $"The query uses a type that cannot be checked: {error.Message}"),
             _ when error.Message.Contains("depth", StringComparison.OrdinalIgnoreCase) || error.Message.Contains("stack", StringComparison.OrdinalIgnoreCase) =>
                 new SqlException(SqlErrorKind.TooLarge, $"The query is nested too deeply: {error.Message}", position),
+            // The parser's own stack is full.
+            _ when error.Message.StartsWith("memory exhausted", StringComparison.Ordinal) =>
+                new SqlException(SqlErrorKind.TooLarge, "The query is nested too deeply. Remove parentheses, or use WITH.", position),
             _ when error.Message.Contains('`', StringComparison.Ordinal) => Backticks(position),
             _ => new SqlException(SqlErrorKind.Syntax, $"Invalid SQL: {error.Message}{Sentence(SparkDialect.SyntaxHint(sql))}", position),
         };

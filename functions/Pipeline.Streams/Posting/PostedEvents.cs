@@ -20,6 +20,10 @@ internal static class PostedEvents
         {
             return [.. records.Select((record, index) => ToEvent(record, key, number: index + 1))];
         }
+        catch (JsonException) when (JsonDepthScanner.IsTooDeep(body.Span))
+        {
+            throw Invalid($"An event is {Nesting.TooDeep}.");
+        }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             throw Invalid("The body is not valid JSON. Send an object, an array of objects, or one object on each line.");

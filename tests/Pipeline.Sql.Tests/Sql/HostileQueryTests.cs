@@ -174,6 +174,14 @@ public class HostileQueryTests
     }
 
     [Fact]
+    public async Task Plan_OfEndlessParentheses_SaysThatTheyAreTooDeep()
+    {
+        var refused = await Assert.ThrowsAsync<SqlException>(() => PlanAsync($"select {Nested.Text("(", "1", ")", 30_000)} from flights"));
+
+        Assert.StartsWith("The query is nested too deeply", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Plan_OverATableThatIsNamedLikeAnIntermediateResult_IsRefused()
     {
         TableSchema[] tables = [Tables[0], Tables[1] with { Name = "__PL_block0" }];

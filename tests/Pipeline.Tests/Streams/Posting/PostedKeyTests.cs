@@ -55,6 +55,10 @@ public sealed class PostedKeyTests
             Assert.Throws<SpecException>(() => KeysOf(Body, field, keys)).Faults[0].Detail;
     }
 
+    [Fact]
+    public void Event_NestedTooDeeply_IsRejectedForThat() => Assert.Contains(
+        Nested.Error, Assert.Throws<SpecException>(() => PostedEvents.Parse(Encoding.UTF8.GetBytes(Nested.Objects(100_000)), null)).Message);
+
     private static DeclaredKey Of(params string[] key) =>
         Declared($$""" "columns": { "a": "VARCHAR", "b": "VARCHAR" }, "partitionKey": ["{{string.Join("\", \"", key)}}"] """);
 
