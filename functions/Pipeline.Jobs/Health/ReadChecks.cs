@@ -53,8 +53,9 @@ internal sealed class ReadChecks(DatasetCatalog datasets, DeltaSnapshot? result)
         await datasets.Store.WriteAsync(Container, Path, json, WriteCondition.None, ct);
     }
 
-    private static string KeyOf(SourceRead read) =>
-        Fingerprint.Of(read.TableId, SqlText.Number(read.Version), read.Period?.Predicate ?? "");
+    // An export has verdicts of its own, as more commits change it.
+    private string KeyOf(SourceRead read) =>
+        Fingerprint.Of(read.TableId, SqlText.Number(read.Version), read.Period?.Predicate ?? "") + (result is null ? " export" : "");
 
     private async Task<Verdict?> CheckAsync(SourceRead read, long maxCommits, CancellationToken ct)
     {
@@ -86,9 +87,11 @@ internal sealed class ReadChecks(DatasetCatalog datasets, DeltaSnapshot? result)
         return verdict;
     }
 
-    private static async Task<bool> ChangesAsync(
+    private async Task<bool> ChangesAsync(
         SourceRead read, SourceCommits log, long before, IReadOnlyList<TableCommit> commits, CancellationToken ct)
     {
+        // The file has the columns as they were.
+        if (result is null && commits.Any(commit => DeltaOperations.RewritesColumn(commit.Operation))) return true;
         if (!commits.Any(commit => commit.ChangesRows)) return false;
         if (read.Period is null) return true;
         try

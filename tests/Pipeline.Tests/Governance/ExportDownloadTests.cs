@@ -40,6 +40,21 @@ public sealed class ExportDownloadTests(TeamApp app) : IClassFixture<TeamApp>
         Assert.True(await NodeOfAsync("analyst", "shared.csv") is { State: LineageState.Missing, Download: null });
     }
 
+    [Theory]
+    [InlineData("added", "add column stock int default 5")]
+    [InlineData("renamed", "rename column price to cost")]
+    [InlineData("dropped", "drop column price")]
+    public async Task Export_OfATableWhoseColumnsChange_IsStale(string table, string change)
+    {
+        await app.RunAsync("submitter", $"create table {table} as select 1 as id, 2 as price");
+        await ExportAsync(table, table, $"{table}.csv");
+        Assert.Equal(LineageState.Fresh, (await NodeOfAsync("analyst", $"{table}.csv")).State);
+
+        await app.RunAsync("submitter", $"alter table {table} {change}");
+
+        Assert.Equal(LineageState.Stale, (await NodeOfAsync("analyst", $"{table}.csv")).State);
+    }
+
     [Fact]
     public async Task Export_ThatFails_LeavesTheDownloadOfTheEarlierFile()
     {
