@@ -28,7 +28,7 @@ public sealed class FrameTests(DashboardSite site)
     [Fact]
     public async Task Page_WhereThePlatformKnowsAccounts_OffersItsSignIn()
     {
-        await using var tab = await site.OpenAsync("/jobs", withKey: false, prepare: page => page.RouteAsync("**/api/jobs*", route => route.FulfillAsync(new RouteFulfillOptions
+        await using var tab = await site.OpenAsync("/jobs", withKey: false, prepare: page => page.RouteAsync("**/api/**", route => route.FulfillAsync(new RouteFulfillOptions
         {
             Status = 401,
             Headers = new Dictionary<string, string> { ["www-authenticate"] = "Bearer", ["content-type"] = "application/problem+json" },

@@ -30,6 +30,30 @@ public sealed class UploadViewTests(DashboardSite site)
     }
 
     [Fact]
+    public async Task Upload_WhoseViewIsLeft_GoesOn()
+    {
+        var (started, left) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await using var tab = await site.OpenAsync("/datasets");
+        await tab.Page.RouteAsync("**/api/datasets/left_behind/files/**", async route =>
+        {
+            started.TrySetResult();
+            await left.Task;
+            await route.ContinueAsync();
+        });
+        await DropAsync(tab, "left behind.csv", "id\n41\n"u8.ToArray());
+        await DashboardPage.SeesAsync(Cell(tab, "41"));
+        await Button(tab, "Upload").ClickAsync();
+        await started.Task;
+
+        await tab.GoAsync("/jobs");
+        await DashboardPage.SeesAsync(tab.Link("New job"));
+        left.SetResult();
+
+        await tab.SeesAsync("uploaded to left_behind. Added 1 row");
+        Assert.EndsWith("#/jobs", tab.Page.Url, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Dataset_AParquetFileDropped_JoinsItsRows()
     {
         using var files = new Fixtures.TestData();

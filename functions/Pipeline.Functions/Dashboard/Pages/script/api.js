@@ -1,6 +1,6 @@
 // The app's HTTP API: carries the key, turns problems into errors, and knows whether the app answers.
 
-const KEY = "pipeline-key";
+export const KEY = "pipeline-key";
 const RETRY = 2000;
 
 /** What the app refused: an RFC 9457 problem. */
@@ -19,8 +19,8 @@ export class Gone extends Error {}
 /** Tells of a `change` in whether the app answers, and when it is `back`. */
 export const link = new EventTarget();
 let up = null;
-let asking = null;
-let askKey = () => Promise.reject(new Problem(401));
+let isAsking = false;
+let askKey = () => { throw new Problem(401); };
 // What early.js asked for; whoever asks the same first is given the answer.
 let early = globalThis.early ?? null;
 
@@ -85,13 +85,10 @@ export const call = async (path, options = {}) => {
     const takesAccounts = response.headers.get("www-authenticate")?.startsWith("Bearer") ?? false;
     // What the app knows of a key that has expired, or of an account without a role.
     const reason = used || takesAccounts ? (await response.json().catch(() => null))?.detail?.replace(/^Authentication required\. /, "") ?? "" : "";
-    if (key.get() === used) {
-      // One question, however many calls wait for its answer.
-      asking ??= askKey(used ? `The app rejected this key. ${reason}` : /^Your account/.test(reason) && reason, takesAccounts).finally(() => asking = null);
-      await asking;
-    }
-    if (options.signal?.aborted) throw new DOMException("aborted", "AbortError");
-    return call(path, options);
+    // One question, however many calls fail. The answer may be another user's key, so the page starts again, and no call is repeated.
+    if (!isAsking) askKey(used ? `The app rejected this key. ${reason}` : /^Your account/.test(reason) && reason, takesAccounts);
+    isAsking = true;
+    return new Promise(() => {});
   }
   if (!response.ok) {
     let problem = null;

@@ -1,8 +1,9 @@
 // The frame: navigation, the key, light and dark, and whether the app answers.
 
-import { isUp, key, link } from "./api.js";
+import { Gone, isUp, key, link } from "./api.js";
 import { h, icon, morph } from "./dom.js";
 import { fault } from "./parts/common.js";
+import { blank, identify, restart, signOut } from "./session.js";
 import * as jobs from "./views/jobs.js";
 import * as overview from "./views/overview.js";
 
@@ -27,6 +28,8 @@ const ready = { jobs, overview };
 
 const main = document.getElementById("main");
 let leave = null;
+// Resolves once the user is known.
+let identified = null;
 
 const nav = current => morph(document.getElementById("nav"), views.map(view =>
   h("a", { href: `#/${view.name}`, "aria-current": view.name === current ? "page" : null }, icon(view.name), h("span", {}, view.title))));
@@ -78,9 +81,19 @@ const signIn = async token => {
   if (answer?.ok) key.set(await answer.text());
 };
 
+const identifyWhenUp = () => identify().catch(async error => {
+  if (!(error instanceof Gone)) {
+    identified = null;
+    throw error;
+  }
+  await new Promise(resolve => link.addEventListener("back", resolve, { once: true }));
+  return identifyWhenUp();
+});
+
 const show = async (first = false) => {
   const [, token] = /^#token=(\w+)$/.exec(location.hash) ?? [];
   if (token) await signIn(token);
+  if (token && !first) return restart();
   const [pathname, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   const [name = "", ...rest] = pathname.split("/").map(decoded);
   const view = views.find(candidate => candidate.name === name);
@@ -94,7 +107,7 @@ const show = async (first = false) => {
   document.title = `${view.title} · Pipeline`;
   const file = view.routes[Object.hasOwn(view.routes, rest[0] ?? "") ? rest[0] ?? "" : "*"];
   try {
-    const { default: open } = await (ready[file] ?? import(`./views/${file}.js`));
+    const [{ default: open }] = await Promise.all([ready[file] ?? import(`./views/${file}.js`), identified ??= identifyWhenUp()]);
     if (leaving.signal.aborted) return;
     const root = h("div", { class: "view" });
     main.replaceChildren(root);
@@ -114,16 +127,17 @@ const signInWithAccount = () => {
   location.assign(`/.auth/login/aad?post_login_redirect_uri=${encodeURIComponent(`/${location.hash}`)}`);
 };
 
-const askForKey = (complaint, takesAccounts) => new Promise(resolve => {
+const askForKey = (complaint, takesAccounts) => {
+  leave?.abort();
+  identified = new Promise(() => {});
+  blank();
   const input = h("input", { type: "password", id: "key", autocomplete: "off", required: true, spellcheck: "false" });
   const dialog = h("dialog", { "aria-labelledby": "key-title" },
     h("form", { onsubmit: event => {
       event.preventDefault();
       if (!input.value.trim()) return;
       key.set(input.value.trim());
-      dialog.close();
-      dialog.remove();
-      resolve();
+      restart();
     } },
     h("h2", { id: "key-title" }, "Sign in with a key"),
     complaint && h("p", { class: "fault", role: "alert" }, complaint),
@@ -132,11 +146,11 @@ const askForKey = (complaint, takesAccounts) => new Promise(resolve => {
     h("div", { class: "actions" }, takesAccounts && h("button", { type: "button", onclick: signInWithAccount }, "Sign in with Microsoft"),
       h("button", { class: "primary", type: "submit" }, "Sign in"))));
   // Nothing is behind the question but an empty page.
-  dialog.addEventListener("cancel", event => event.preventDefault());
+  dialog.addEventListener("close", () => dialog.isConnected && dialog.showModal());
   document.body.append(dialog);
   dialog.showModal();
   input.focus();
-});
+};
 
 const showLink = () => {
   const state = isUp();
@@ -166,12 +180,7 @@ document.getElementById("theme").onclick = () => {
   }
   showTheme();
 };
-document.getElementById("forget").onclick = () => {
-  // Who sees this without a key is signed in with an account.
-  if (!key.get()) return location.assign("/.auth/logout?post_logout_redirect_uri=%2F");
-  key.forget();
-  location.reload();
-};
+document.getElementById("forget").onclick = signOut;
 document.getElementById("skip").onclick = event => { event.preventDefault(); main.focus(); };
 
 key.askWith(askForKey);

@@ -35,7 +35,7 @@ const send = async (operation, form, show) => {
     else if (value) query.set(name, value);
   }
   const headers = {};
-  if (form.elements["the key"].value) key.set(headers["x-functions-key"] = form.elements["the key"].value);
+  if (form.elements["the key"].value) headers["x-functions-key"] = form.elements["the key"].value;
   const sent = form.elements["the body"]?.value;
   if (sent) headers["content-type"] = "application/json";
   try {

@@ -14,4 +14,15 @@ export const queries = {
   /** The newest first. */
   recent: () => read(RECENT),
   ran: sql => write(RECENT, [sql, ...read(RECENT).filter(one => one !== sql)].slice(0, MOST_RECENT)),
+  /** Puts a user's saved queries aside, and drops the recent ones. */
+  leave(user) {
+    write(`${SAVED}:${user}`, read(SAVED));
+    localStorage.removeItem(SAVED);
+    localStorage.removeItem(RECENT);
+  },
+  /** Brings a user's saved queries back. */
+  enter(user) {
+    for (const { name, sql, chart } of read(`${SAVED}:${user}`)) queries.save(name, sql, chart);
+    localStorage.removeItem(`${SAVED}:${user}`);
+  },
 };

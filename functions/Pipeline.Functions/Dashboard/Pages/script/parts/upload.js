@@ -20,11 +20,11 @@ const leaves = async (entry, folder = "") => {
 };
 
 // Goes on where an earlier attempt has ended; `progress` is told how much has arrived.
-const sendFile = async (dataset, where, file, parameters, progress, signal) => {
-  const address = `api/datasets/${path(dataset)}`, put = (to, body) => call(`${address}/${to}`, { method: "PUT", body, signal });
+const sendFile = async (dataset, where, file, parameters, progress) => {
+  const address = `api/datasets/${path(dataset)}`, put = (to, body) => call(`${address}/${to}`, { method: "PUT", body });
   if (file.size > PART) {
     const sum = await sha256(file);
-    for (let { length } = await call(`${address}/parts/${sum}`, { signal }); length < file.size; length = Math.min(file.size, length + PART)) {
+    for (let { length } = await call(`${address}/parts/${sum}`); length < file.size; length = Math.min(file.size, length + PART)) {
       progress(length);
       await put(`parts/${sum}/${length}`, file.slice(length, length + PART));
     }
@@ -48,7 +48,10 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
   };
   const leave = () => Object.assign(state, { files: [], preview: null, fault: null, appends: false, notes: [] });
 
+  // An upload goes on when its view is left, and the browser asks before it closes the page.
   const send = async () => {
+    const sending = new AbortController();
+    addEventListener("beforeunload", event => event.preventDefault(), { signal: sending.signal });
     const { files, name } = state, total = files.reduce((sum, { file }) => sum + file.size, 0);
     const upload = [...crypto.getRandomValues(new Uint8Array(6))].map(byte => byte.toString(16).padStart(2, "0")).join("");
     const parameters = [...state.preview.parameters(), ["upload", upload], ["append", state.appends ? 1 : 0]];
@@ -57,27 +60,29 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
     state.fault = null;
     try {
       for (const { path: where, file } of files) {
-        const show = now => { state.busy = { file: where, share: total ? (sent + now) / total : 0 }; draw(); };
+        const show = now => { state.busy = { file: where, share: total ? (sent + now) / total : 0 }; if (!signal.aborted) draw(); };
         show(0);
-        const { hint } = await sendFile(name, where, file, new URLSearchParams(parameters), show, signal);
+        const { hint } = await sendFile(name, where, file, new URLSearchParams(parameters), show);
         // The preview has shown that of the first file.
         if (hint && hint !== state.preview.hint()) notes.push(`${where}: ${hint}`);
         sent += file.size;
       }
-      const closed = await call(`api/datasets/${path(name)}/complete?upload=${upload}`, { method: "POST", signal });
+      const closed = await call(`api/datasets/${path(name)}/complete?upload=${upload}`, { method: "POST" });
       const { rowsAdded, rowsRemoved, warnings = [] } = closed.upload ?? {};
       const rows = closed.upload ? ` Added ${plural(rowsAdded, "row")} and removed ${count(rowsRemoved)}.` : "";
       toast(`${plural(files.length, "file")}, ${bytes(total)}, uploaded to ${name}.${rows}`);
       leave();
       state.notes = [...notes, ...warnings];
+      if (signal.aborted) return state.notes.forEach(note => toast(note));
       // Of large texts, a job makes rows.
       if (closed.kind) location.hash = `#/jobs/${path(closed.id)}`;
       else if (dataset || state.notes.length === 0) done(name);
     } catch (error) {
-      if (error.name === "AbortError") return;
+      if (signal.aborted) return toast(`The upload to ${name} has failed. ${said(error.message)}`, true);
       state.fault = said(error.message);
     } finally {
       state.busy = null;
+      sending.abort();
     }
     draw();
   };

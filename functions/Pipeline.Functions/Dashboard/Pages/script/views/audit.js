@@ -10,7 +10,7 @@ const PAGE = 200;
 // The log's own words are for programs.
 const words = { admit: "start", "sign-in": "sign in" };
 
-const action = entry => `${entry.action ?? words[entry.what] ?? entry.what}${entry.allowed ? "" : " denied"}`;
+const action = entry => `${entry.action ?? words[entry.what] ?? entry.what}${entry.allowed ? "" : entry.rule === "rejected" ? " rejected" : " denied"}`;
 
 const data = ({ subjects, reads = [], writes = [], destinations = [] }) =>
   writes.length + destinations.length === 0 ? subjects.join(", ") : `${reads.join(", ")} → ${[...writes, ...destinations].join(", ")}`;
