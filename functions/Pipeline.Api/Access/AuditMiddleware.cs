@@ -33,7 +33,8 @@ internal sealed class AuditMiddleware(IRequestAudit audit) : IFunctionsWorkerMid
         {
             try
             {
-                await (deniedBy is null
+                // A page that polls for something missing must not fill the log.
+                await (deniedBy is null || (deniedBy == AuditScope.Rejected && rule.Audit is null or AuditedAttribute.Read)
                     ? audit.RecordAsync(caller, rule.Audit, request)
                     : denials.RecordDeniedAsync(caller, rule.Audit, deniedBy, request));
             }

@@ -3,13 +3,16 @@ using Pipeline.Storage;
 namespace Pipeline.Api;
 
 /// <summary>
-/// Holds audit records back while their work can still be denied. They are written as denied if it is. Otherwise they are written as
-/// allowed, before the work's first write to the store or at its end.
+/// Holds audit records back while their work can still be denied. They are written as denied if it is, and as rejected if it fails
+/// before its first write to the store. Otherwise they are written as allowed, before that write or at the work's end.
 /// </summary>
 internal sealed class AuditScope
 {
     /// <summary>The rule that denies what the caller's role does not allow.</summary>
     public const string RoleRule = "access/role";
+
+    /// <summary>Stands for the rule where the work was permitted, but failed before it had any effect.</summary>
+    public const string Rejected = "rejected";
 
     private const string RecordedKey = "Pipeline.DenialRecorded";
 
@@ -39,7 +42,7 @@ internal sealed class AuditScope
         {
             if (scope._written is null && scope._pending.Count > 0 && RuleOf(e) is not null)
                 MarkRecorded(e);
-            await scope.WriteOnceAsync(RuleOf(e));
+            await scope.WriteOnceAsync(RuleOf(e) ?? Rejected);
             throw;
         }
         finally

@@ -141,7 +141,9 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var audited = Task.CompletedTask;
         var readsOnlyCommitted = batch is { Score: null, Output: null, Sink: null } && transaction is null or { IsNew: true };
         var versions = readsOnlyCommitted ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
-        if (await policy.EnsureAsync(use with { OnAuditing = write => audited = write, Versions = versions }, cancellationToken))
+        var isDownload = form.Format is not null && !IsDescribe(request);
+        var admission = use with { OnAuditing = write => audited = write, Versions = versions, IsDownload = isDownload };
+        if (await policy.EnsureAsync(admission, cancellationToken))
             DataFlow.Enter(use with { IsConfidential = true });
         if (await AfterAuditAsync(TryAnswerAsync(), audited) is not { } answer) return await SubmitAsync();
         QueryTrace.Current?.Rows = answer.RowCount;

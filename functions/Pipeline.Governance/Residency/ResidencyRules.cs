@@ -45,7 +45,9 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
         {
             await AuditScope.RecordAsync(deniedBy => deniedBy is null
                 ? audit.AppendAsync(entry, cancellationToken)
-                : audit.AppendAsync(entry with { Allowed = false, Rule = deniedBy, Detail = "denied" }, CancellationToken.None));
+                : audit.AppendAsync(
+                    entry with { Allowed = false, Rule = deniedBy, Detail = deniedBy == AuditScope.Rejected ? "not valid" : "denied" },
+                    CancellationToken.None));
         }
         return verdict.Concerned;
     }
@@ -163,9 +165,10 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
         audit.AppendAsync(new AuditEntry(Who(), "", what, true, null, subjects, detail), cancellationToken);
 
     private static AuditEntry AdmissionOf(DataUse use, Verdict verdict) =>
-        new(Who(), use.By, "admit", verdict.Rule is null, verdict.Rule, [.. use.Inputs.Union(use.Outputs)], verdict.Detail)
+        new(Who(), use.By, use.IsDownload ? AuditedAttribute.Export : "admit", verdict.Rule is null, verdict.Rule,
+            [.. use.Inputs.Union(use.Outputs)], verdict.Detail)
         {
-            Action = use.Action,
+            Action = use.IsDownload ? null : use.Action,
             Reads = use.Inputs.Count > 0 && !use.IsMetadataOnly ? use.Inputs : null,
             Writes = use.Outputs.Count > 0 && !use.IsMetadataOnly ? use.Outputs : null,
             Destinations = use.LeavesBy.Count > 0 && !use.IsMetadataOnly ? use.LeavesBy : null,

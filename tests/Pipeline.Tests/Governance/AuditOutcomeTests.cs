@@ -1,3 +1,4 @@
+using System.Net;
 using Pipeline.Governance;
 using Pipeline.Storage;
 using static System.Net.HttpStatusCode;
@@ -27,6 +28,29 @@ public sealed class AuditOutcomeTests(TeamApp app) : IClassFixture<TeamApp>
 
         Assert.Equal(expected, string.Join("; ", records.Select(entry => $"{entry.Action ?? entry.What} {Join(entry.Subjects)}")));
         Assert.All(records, entry => Assert.Equal(($"user:{user}", false, "access/role"), (entry.Who, entry.Allowed, entry.Rule)));
+    }
+
+    [Theory]
+    [InlineData("POST grants", """{ "action": "grant", "privilege": "select", "name": "staff", "principals": ["nobody"] }""")]
+    [InlineData("POST grants", """{ "action": "grant", "privilege": "select", "name": "none", "principals": ["analyst"] }""", NotFound)]
+    [InlineData("POST query", "grant select on staff to nobody")]
+    [InlineData("POST query", "update staff set missing = 1")]
+    public async Task Request_ThatFailsBeforeAnyChange_IsRecordedAsRejected(string request, string body, HttpStatusCode status = BadRequest)
+    {
+        var records = await app.RecordsOfAsync(() => app.SendAsync("operator", request, status, body));
+
+        Assert.True(Assert.Single(records) is { Allowed: false, Rule: "rejected" });
+    }
+
+    [Theory]
+    [InlineData("POST query", "admit")]
+    [InlineData("POST query?format=csv", "export")]
+    [InlineData("POST query?format=xlsx", "export")]
+    public async Task Query_WhoseRowsLeaveAsAFile_IsRecordedAsAnExport(string request, string what)
+    {
+        var record = Assert.Single(await app.RecordsOfAsync(() => app.SendAsync("analyst", request, OK, "from staff")));
+
+        Assert.Equal((what, true, "datasets/staff"), (record.What, record.Allowed, Join(record.Reads)));
     }
 
     [Fact]

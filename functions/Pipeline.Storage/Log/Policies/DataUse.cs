@@ -20,6 +20,9 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>Whether it only names the data, as a plan does, or a workflow, whose steps do the reading and writing.</summary>
     internal bool IsMetadataOnly { get; init; }
 
+    /// <summary>Whether the caller receives the rows as a file.</summary>
+    internal bool IsDownload { get; init; }
+
     /// <summary>The inputs that only plain views read, with the rights of their owners.</summary>
     internal IReadOnlyList<string> ViewSources { get; init; } = [];
 
