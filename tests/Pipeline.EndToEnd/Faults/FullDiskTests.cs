@@ -15,7 +15,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var disk = new SmallDisk(_folder.CreateSubdirectory("disk").FullName);
         var journal = Path.Combine(_folder.FullName, "journal");
-        await using var host = disk.Start(16, HostProcess.Command("Pipeline.EndToEnd", Path.Combine(_folder.FullName, "disk", "root"), journal, "0"));
+        await using var host = disk.Start(16, HostProcess.Command("Pipeline.EndToEnd", CrashHost.Verb, Path.Combine(_folder.FullName, "disk", "root"), journal, "0"));
         using var http = new HttpClient { BaseAddress = new Uri(await host.HearAsync("ready ", limit.Token)), Timeout = Timeout.InfiniteTimeSpan };
         using var begun = await http.PostAsync(new Uri($"begin/{nameof(CrashWorkload.Tree)}/tree", UriKind.Relative), content: null, limit.Token);
         begun.EnsureSuccessStatusCode();
@@ -61,7 +61,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         var disk = new SmallDisk(_folder.CreateSubdirectory("disk").FullName);
         var (root, rescued, journal) = (Path.Combine(_folder.FullName, "disk", "root"), _folder.CreateSubdirectory("rescued").FullName, Path.Combine(_folder.FullName, "journal"));
-        await using (var host = disk.Start(16, HostProcess.Command("Pipeline.EndToEnd", root, journal, "0")))
+        await using (var host = disk.Start(16, HostProcess.Command("Pipeline.EndToEnd", CrashHost.Verb, root, journal, "0")))
         {
             using var http = new HttpClient { BaseAddress = new Uri(await host.HearAsync("ready ", limit.Token)) };
             using var begun = await http.PostAsync(new Uri($"begin/{nameof(CrashWorkload.Tree)}/tree", UriKind.Relative), content: null, limit.Token);
@@ -81,7 +81,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
             await host.KillAsync();
         }
 
-        await using var next = HostProcess.Start(HostProcess.Command("Pipeline.EndToEnd", rescued, journal, "1"), _folder.FullName);
+        await using var next = HostProcess.Start(HostProcess.Command("Pipeline.EndToEnd", CrashHost.Verb, rescued, journal, "1"), _folder.FullName);
         using var again = new HttpClient { BaseAddress = new Uri(await next.HearAsync("ready ", limit.Token)), Timeout = Timeout.InfiniteTimeSpan };
         await next.SendAsync("100000", limit.Token);
 

@@ -62,8 +62,9 @@ public sealed partial class StreamBillTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [LongData(false, 8)]
-    [LongData(true, 10)]
+    [Trait("Tier", "Long")]
+    [InlineData(false, 8)]
+    [InlineData(true, 10)]
     public async Task View_WithAKey_CommitsItsTableOnceACycle(bool inRounds, int cycleSeconds)
     {
         var bill = await MeasureAsync("the same, with a `key`", inRounds);

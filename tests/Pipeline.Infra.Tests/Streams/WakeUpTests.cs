@@ -115,8 +115,9 @@ public sealed class WakeUpTests
     });
 
     [Theory]
-    [LongData(false)]
-    [LongData(true)]
+    [Trait("Tier", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
     public Task Backlog_OfANewView_IsReadInsideInvocations(bool inRounds) => RunAsync(inRounds, async (app, _) =>
     {
         const int Events = 60_000;
@@ -134,8 +135,9 @@ public sealed class WakeUpTests
     });
 
     [Theory]
-    [LongData(false)]
-    [LongData(true)]
+    [Trait("Tier", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
     public Task Stream_PausedFlushedAndReplacedInAFlow_CountsEachEventOnce(bool inRounds) => RunAsync(inRounds, async (app, _) =>
     {
         await app.DefineViewAsync("totals", Totals);
@@ -176,8 +178,9 @@ public sealed class WakeUpTests
     });
 
     [Theory]
-    [LongData(false)]
-    [LongData(true)]
+    [Trait("Tier", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
     public Task Results_ThatChangeWithoutAnEvent_WakeTheirStreams(bool inRounds) => RunAsync(inRounds, async (app, _) =>
     {
         await app.WriteDatasetAsync("names", "select 'a' as k, 'first' as name");
@@ -204,8 +207,9 @@ public sealed class WakeUpTests
     });
 
     [Theory]
-    [LongData(false)]
-    [LongData(true)]
+    [Trait("Tier", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
     public Task Topic_WhichHasNoTrigger_IsPolled_AndFollowedWhileAnAlertWaits(bool inRounds) => RunAsync(inRounds, async (app, _) =>
     {
         await app.DefineSourceAsync("topic", """ "kafka": "main", "topic": "t" """);
@@ -231,8 +235,9 @@ public sealed class WakeUpTests
     });
 
     [Theory]
-    [LongData(false)]
-    [LongData(true)]
+    [Trait("Tier", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
     public Task Table_ThatIsSlow_HoldsUpNoOtherView(bool inRounds) => RunAsync(inRounds, async (app, _) =>
     {
         await app.DefineViewAsync("slow", "select k, v from s");
