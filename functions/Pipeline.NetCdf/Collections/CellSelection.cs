@@ -6,6 +6,7 @@ internal sealed class CellSelection
     private const double MaxCells = 1e11;
 
     private readonly List<CollectionColumn> _all;
+    private readonly List<CollectionColumn> _labels;
     private readonly Dictionary<FileLocation, FileHeader> _files;
 
     /// <param name="dimensions">The dimensions that the cells span.</param>
@@ -15,7 +16,7 @@ internal sealed class CellSelection
     /// <exception cref="NetCdfException">The files have a column in types that do not go together, or a file is too large.</exception>
     public CellSelection(List<string> dimensions, List<CollectionColumn> columns, List<CollectionColumn> read, List<AlignedTile> tiles)
     {
-        (Dimensions, _all) = (dimensions, columns);
+        (Dimensions, _all, _labels) = (dimensions, columns, read.FindAll(column => column.IsLabel));
         _files = tiles.SelectMany(tile => tile.Parts).Select(source => source.Part.File).Distinct().ToDictionary(file => file.Location);
         Columns = columns.ConvertAll(column => column.Cell with { Kind = KindOf(column) });
         Tiles = tiles.ConvertAll(TileOf);
@@ -33,16 +34,23 @@ internal sealed class CellSelection
     /// <inheritdoc cref="Members.Warning"/>
     public string? MemberWarning { get; init; }
 
-    /// <summary>Checks that a sum over some columns counts each of their values once, as xarray's does.</summary>
-    /// <exception cref="NetCdfException">It would count them several times.</exception>
-    public void CheckSum(IReadOnlyList<string> names)
+    /// <summary>Checks whether a sum counts values several times. That may be meant if a filter or a coordinate repeats them.</summary>
+    /// <param name="names">The columns in the sum.</param>
+    /// <param name="filters">The columns by which the query filters or groups.</param>
+    /// <returns>A warning if it may be meant; null if each value counts once.</returns>
+    /// <exception cref="NetCdfException">Only another variable of the query repeats them, which xarray would not do.</exception>
+    public string? CheckSum(IReadOnlyList<string> names, IReadOnlyList<string> filters)
     {
-        var summed = _all.FindAll(column => names.Contains(column.Name, StringComparer.OrdinalIgnoreCase));
+        var summed = Named(names);
         var lacked = Dimensions.Where((name, axis) => Varies(axis) && !summed.Exists(column => column.Dimensions.Contains(name))).ToList();
-        if (lacked.Count == 0 || summed.Find(column => !column.IsLabel) is not { } repeated) return;
-        throw new NetCdfException(
-            $"The values of '{repeated.Spelling}' repeat along {NetCdfException.Quote(lacked)}, which other columns of the query have. "
-            + "To count each value once, aggregate that variable in a subquery of its own.");
+        if (lacked.Count == 0 || summed.Find(column => !column.IsLabel) is not { } repeated) return null;
+        var message = $"The values of '{repeated.Spelling}' repeat along {NetCdfException.Quote(lacked)}, "
+            + "which other columns of the query have. To count each value once, aggregate that variable in a subquery of its own.";
+        var chosen = Named(filters).Concat(_labels).SelectMany(column => column.Dimensions);
+        return lacked.Except(chosen).Any() ? throw new NetCdfException(message) : message;
+
+        List<CollectionColumn> Named(IReadOnlyList<string> some) =>
+            _all.FindAll(column => some.Contains(column.Name, StringComparer.OrdinalIgnoreCase));
     }
 
     /// <summary>Bounds of a column's values in a slab, as SQL writes them; null if they are unknown, or some values are missing.</summary>

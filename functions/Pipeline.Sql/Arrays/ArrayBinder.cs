@@ -55,6 +55,14 @@ internal sealed class ArrayBinder
 
     public static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
 
+    /// <summary>The names of the columns in the WHERE and GROUP BY of a reference's SELECT.</summary>
+    public static IEnumerable<string> FiltersOf(ArrayReference reference) =>
+        from scope in ScopesOf(reference.Node).Take(1)
+        from clause in scope.Objects("group_expressions").Append(scope.Object("where_clause")).OfType<JsonObject>()
+        from node in clause.Everything()
+        from name in node.Texts("column_names").TakeLast(1)
+        select name;
+
     private static List<JsonObject> ColumnsIn(JsonObject call) =>
         [.. call.Objects("children").SelectMany(argument => argument.Everything()).Where(node => node.IsExpression("COLUMN_REF"))];
 

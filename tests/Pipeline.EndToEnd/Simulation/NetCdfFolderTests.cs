@@ -41,6 +41,7 @@ public sealed class NetCdfFolderTests : IDisposable
     [
         ("select sum(pr * tas) from 'lake:grids'", "'pr.nc' and 'tas.nc' do not align: their coordinates of 'lat' differ"),
         ("select sum(pr), sum(vectors) from 'lake:helper'", "'pr' repeat along 'three'"),
+        ("select sum(pr), max(vectors) from 'lake:helper'", "'pr' repeat along 'three'"),
         ("from 'lake:noon'", "do not align: their coordinates of 'time' differ"),
         ("select sum(pr) from 'lake:twice'", "'pr_2050.nc' and 'pr_2051.nc' overlap along 'time'"),
         ("select avg(tas) from 'lake:rates'", "'day.nc' and 'month.nc' cover one period at different frequencies"),

@@ -21,19 +21,16 @@ internal sealed class NetCdfDataset(string name, IReadOnlyList<ObjectInfo> files
     /// <summary>The table of a request. Each of its files stands for the tiles that start with that file.</summary>
     /// <param name="request">What the query wants.</param>
     /// <param name="sums">The columns in each of the query's sums.</param>
+    /// <param name="filters">The columns by which it filters or groups.</param>
     /// <exception cref="StorageException">The files do not align, or a sum would count values several times.</exception>
-    public DatasetSnapshot Select(CellRequest request, IReadOnlyList<IReadOnlyList<string>> sums)
+    public DatasetSnapshot Select(CellRequest request, IReadOnlyList<IReadOnlyList<string>> sums, IReadOnlyList<string> filters)
     {
         var (partitionColumns, partitions) = PartitionColumns.Read(name, files);
-        var cells = NetCdfFiles.Guard(name, () =>
-        {
-            var selection = collection.Select(request);
-            foreach (var sum in sums) selection.CheckSum(sum);
-            return selection;
-        });
+        var cells = NetCdfFiles.Guard(name, () => collection.Select(request));
+        var repeats = NetCdfFiles.Guard(name, () => sums.Select(sum => cells.CheckSum(sum, filters)).OfType<string>().Distinct().ToList());
         var omissions = !collection.StartsFromMain(request) ? [] : NetCdfTable.DescribeOmissions(
             collection, [.. collection.LeftOut.Except(request.Columns)], _ => "A query that names one reads it.");
-        List<string> warnings = [.. omissions, .. cells.Warnings];
+        List<string> warnings = [.. omissions, .. cells.Warnings, .. repeats];
         // Partition folders tell members apart, too.
         if (cells.MemberWarning is { } members && partitionColumns.Count == 0) warnings.Insert(0, members);
         var shown = (files is [var only] ? ReadWarnings.ForFile(Path.GetFileName(only.Path), warnings)
