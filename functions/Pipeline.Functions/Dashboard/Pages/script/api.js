@@ -22,7 +22,7 @@ let up = null;
 let isAsking = false;
 let askKey = () => { throw new Problem(401); };
 // What early.js asked for; whoever asks the same first is given the answer.
-let early = globalThis.early ?? null;
+const early = globalThis.early ?? new Map();
 
 /** Whether the app answered last; null before the first answer. */
 export const isUp = () => up;
@@ -71,8 +71,8 @@ export const call = async (path, options = {}) => {
   if (options.json !== undefined) [body, headers["content-type"]] = [typeof options.json === "string" ? options.json : JSON.stringify(options.json), "application/json"];
   let response;
   try {
-    const asked = early?.path === path ? early.answer : null;
-    if (asked) early = null;
+    const asked = early.get(path);
+    early.delete(path);
     response = await (asked ?? fetch(path, { method: options.method ?? "GET", headers, body, signal: options.signal, cache: "no-store" }));
   } catch (error) {
     if (error.name === "AbortError") throw error;
