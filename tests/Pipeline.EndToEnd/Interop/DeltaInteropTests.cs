@@ -66,6 +66,8 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
             TradeStream.Spec("select id, symbol as who, time as streamed from trades", """ "sinks": [{ "dataset": "t" }] """));
         string[] steps = ["parquet", "parquet", "pyarrow", "csv", "append", "replace", "stream", "compact", "erase"];
         await ChangeAsync("parquet", engines, random, width: 0);
+        // Each file has a random choice of the columns, which would be taken for renamed ones.
+        await _app.ExecuteAsync("alter table t set (missing_columns = 'warn')");
         for (var width = 0; width < TestTier.Count(gate: 1, inLongRun: 3); width++)
         {
             random.Shuffle(steps);

@@ -159,7 +159,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         {
             throw Rejected(record, "seems to have a renamed or missing header: "
                 + $"it lacks {ReadReport.Names([.. absent.Select(column => column.Name)])} "
-                + $"and has {ReadReport.Names(added)}.{aliases} Correct the header. To load it as it is, {remedy}");
+                + $"and has {ReadReport.Names(added)}.{aliases} Correct the header. To load it as it is, {remedy}"
+                + (table is null && !Copies.ContainsKey(record.Name) ? " For that, create the table first: upload the other files." : ""));
         }
 
         var missing = absent.Where(column => column.Default is null).Select(column => column.Name).ToList();

@@ -82,7 +82,7 @@ public sealed class DeltaLogTests : IDisposable
     {
         await WriteAsVersionOneAsync(own: false);
 
-        await _t.UploadAsync("b.parquet", "select [{ 'a': 1 }] as s");
+        await _t.UploadAsync("b.parquet", "select 1 as \"Order ID\", [{ 'a': 1 }] as s");
 
         var field = (await _t.TableAsync()).Columns[1].Type["elementType"]!["fields"]![0]!["metadata"]!;
         Assert.Equal((3, "a"), ((int)field["delta.columnMapping.id"]!, (string?)field["delta.columnMapping.physicalName"]));

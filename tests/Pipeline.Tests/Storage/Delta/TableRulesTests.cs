@@ -17,7 +17,6 @@ public sealed class TableRulesTests : IDisposable
     [Theory]
     [Trait("Tier", "Full")]
     [InlineData("upload", "null::int as sku, 1 as n")]
-    [InlineData("upload", "1 as n")]
     [InlineData("upload --replace", "null::int as sku")]
     [InlineData("append", "null::int as sku")]
     [InlineData("append", "1 as n")]
@@ -35,13 +34,22 @@ public sealed class TableRulesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("null::int as sku")]
-    [InlineData("1 as n")]
-    public async Task FirstRows_OfAnEmptyTable_DoNotDropItsRules(string select)
+    [InlineData("null::int as sku", "NOT NULL")]
+    [InlineData("1 as n", "it lacks 'sku'")]
+    public async Task FirstRows_OfAnEmptyTable_DoNotDropItsRules(string select, string error)
     {
         await CreateAsync([s_sku], rows: null);
 
-        Assert.Contains("NOT NULL", await WriteAsync("upload", select), StringComparison.Ordinal);
+        Assert.Contains(error, await WriteAsync("upload", select), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Upload_ThatLacksANotNullColumn_IsRejected()
+    {
+        await CreateAsync([s_sku], "select 7 as sku");
+        Assert.Null(await WriteAsync("upload", "8 as sku, 1 as n"));
+
+        Assert.Contains("column 'sku', a row has no value", await WriteAsync("upload", "1 as n"), StringComparison.Ordinal);
     }
 
     [Fact]

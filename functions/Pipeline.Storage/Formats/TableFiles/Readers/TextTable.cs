@@ -66,7 +66,7 @@ internal static class TextTable
         for (; reader.Read(); rows++)
         {
             ct.ThrowIfCancellationRequested();
-            AddTotal();
+            AddTotal(isLast: false);
             CheckWidth(reader, columns.Count, dialect);
             var isTotal = HasSubtotalLabel(reader);
             startsWithTotal = isTotal && TextValues.IsTotal(reader.FirstValue);
@@ -82,25 +82,27 @@ internal static class TextTable
 
         if (startsWithTotal && columns.Zip(TotalNumbers()).Any(c => c.First.Point.IsSum(c.Second) || c.First.Comma.IsSum(c.Second)))
         {
-            var label = total.Select(cell => cell.Text.Trim()).First(text => text.Length > 0);
             throw new FormatException($"Line {totalLine} is the total of the rows above it. Delete it, as it would be counted twice, "
-                + $"or {TrailerLines.Advise(dialect, [label])}");
+                + $"or {TrailerLines.Advise(dialect, [Label()])}");
         }
 
-        AddTotal();
+        AddTotal(isLast: true);
         reader.Report(report);
         if (ofLastRow is not null) report.Add(ofLastRow);
         return rows;
 
+        string Label() => total.Select(cell => cell.Text.Trim()).First(text => text.Length > 0);
+
         List<string> TotalNumbers() => [.. columns.Zip(total, (column, cell) => column.Style.Strip(cell.Text.Trim()).ToString())];
 
-        void AddTotal()
+        void AddTotal(bool isLast)
         {
             if (total.Count == 0) return;
             if (IsSubtotal(columns, TotalNumbers()))
             {
+                var trailer = startsWithTotal && !isLast ? TrailerLines.AdviseIfLast(reader, dialect, Label()) : "";
                 throw new FormatException($"Line {totalLine} is a subtotal of the rows above it, which would be counted twice. "
-                    + "Delete the subtotal rows, in Excel with Data > Subtotal > Remove All.");
+                    + $"Delete the subtotal rows, in Excel with Data > Subtotal > Remove All.{trailer}");
             }
 
             foreach (var (column, (kind, value)) in columns.Zip(total))

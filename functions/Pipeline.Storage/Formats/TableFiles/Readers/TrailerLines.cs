@@ -45,6 +45,18 @@ internal sealed partial class TrailerLines(string? option)
         return $"use --trailer '{string.Join(", ", patterns)}'.";
     }
 
+    /// <summary>The sentence that names the option for a line and the rest of the file; empty if that rest is too long for a trailer.</summary>
+    /// <param name="next">The row after that line.</param>
+    /// <param name="dialect">How the file is written.</param>
+    /// <param name="firstValue">The line's first value.</param>
+    public static string AdviseIfLast(TextCells next, TextDialect dialect, string firstValue)
+    {
+        List<string> values = [firstValue];
+        do values.Add(next.FirstValue.ToString());
+        while (values.Count <= MaxLines && next.Read());
+        return values.Count > MaxLines || values.Exists(TextValues.IsValue) ? "" : $" If that line begins a trailer, {Advise(dialect, values)}";
+    }
+
     /// <summary>The first value of a row; empty if the row has none.</summary>
     public static string FirstValue(SampleRow row) => Array.Find(row.Cells, cell => cell.Length > 0) ?? "";
 
