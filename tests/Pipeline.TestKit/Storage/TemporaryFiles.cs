@@ -13,8 +13,9 @@ internal static class TemporaryFiles
     // Called before the first test. Programs that a test has started find the variable set, and use the folder of the test.
     internal static void KeepInMemory()
     {
-        if (Environment.GetEnvironmentVariable(Variable) is not null || !Directory.Exists(Memory) || new DriveInfo(Memory).AvailableFreeSpace < Needed)
-            return;
+        // Wine shows the host's /dev/shm, but not as a drive.
+        if (!OperatingSystem.IsLinux() || Environment.GetEnvironmentVariable(Variable) is not null) return;
+        if (!Directory.Exists(Memory) || new DriveInfo(Memory).AvailableFreeSpace < Needed) return;
         foreach (var left in Directory.EnumerateDirectories(Memory, $"{Prefix}*").Where(left => !Directory.Exists($"/proc/{left[(left.LastIndexOf('-') + 1)..]}")))
             Remove(left);
         var folder = Directory.CreateDirectory(Path.Combine(Memory, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Environment.ProcessId}"))).FullName;
