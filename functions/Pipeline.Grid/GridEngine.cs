@@ -44,7 +44,13 @@ public sealed class GridEngine
         setup = setup with { RunsInBrowsers = await _splitter.RunsInBrowsersAsync(spec, cancellationToken), TrialUnits = spec.TrialUnits };
         await _shards.ExecuteAsync((t, _, _) => JobCommands.OpenJob(t, setup), cancellationToken);
         var shape = await _splitter.SplitAsync(run, spec, cancellationToken);
-        shape = shape with { MaxFailedUnits = spec.MaxFailedUnits, Table = spec.Output?.Name, AllowsSoleQuorum = AllowsSoleQuorum(spec) };
+        shape = shape with
+        {
+            MaxFailedUnits = spec.MaxFailedUnits,
+            NeedsAllUnits = spec.MaxFailedUnits is null,
+            Table = spec.Output?.Name,
+            AllowsSoleQuorum = AllowsSoleQuorum(spec),
+        };
         if (spec.Output is not null)
             await _pages.WriteAsync(run, shape, cancellationToken);
         return shape;

@@ -130,6 +130,12 @@ public static class GridOrchestrator
             throw progress.Fail(new JobError(
                 $"All {counts.Units:N0} work units failed.{(state.Reason is null ? "" : $" One failed with: {state.Reason}")}", "compute", state.Failures.Count > 0 ? state.Failures[0] : null, "See the list for the reasons: hosts failed, disagreed, or did not respond."));
         }
+        if (counts.Failed > 0 && state.Shape.NeedsAllUnits)
+        {
+            var advice = FormattableString.Invariant(
+                $"Their rows are missing. Fix the cause, or to accept a result without them, set maxFailedUnits to {counts.Failed} or more.");
+            throw progress.Fail(new JobError(DescribeFailures(state, counts), "compute", state.Failures.Count > 0 ? state.Failures[0] : null, advice));
+        }
         await CloseAsync(context, state);
         var output = new JobOutput(
             state.Columns, JobFiles.Results, state.Files, state.FileCount, last.Correction?.Rows ?? state.Rows,
@@ -137,7 +143,7 @@ public static class GridOrchestrator
             state.Failures.Count > 0 ? state.Failures : null);
         return counts.Failed == 0 ? output : output with
         {
-            Warnings = [$"Warning: {DescribeFailures(state, counts)}", "Their rows are missing. To fail instead, set maxFailedUnits."],
+            Warnings = [$"Warning: {DescribeFailures(state, counts)}", "Their rows are missing."],
         };
     }
 

@@ -9,9 +9,13 @@ namespace Pipeline.Grid;
 /// <param name="Error">Why there are none.</param>
 public sealed record GridShape(int Units, int Pages, JobError? Error = null)
 {
-    /// <summary>How many units may fail before the job does; null for all but one.</summary>
+    /// <summary>How many units may fail before the job stops; null for any number.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? MaxFailedUnits { get; init; }
+
+    /// <summary>Whether the job fails at its end if a unit has failed. The other units are still computed.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool NeedsAllUnits { get; init; }
 
     /// <summary>The table that gets the validated rows; null for none.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

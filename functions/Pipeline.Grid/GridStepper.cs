@@ -95,7 +95,8 @@ internal sealed class GridStepper(
     private async Task<GridStep> FinishAsync(JobRun run, GridShape shape, List<ShardView> views, GridStep step, CancellationToken ct)
     {
         if (!step.Finished) return step;
-        if (!(step.Counts.Failed > shape.MaxFailedUnits) && step.Counts.Done > 0 && shape.Table is { } name)
+        var allowed = shape.NeedsAllUnits ? 0 : shape.MaxFailedUnits;
+        if (!(step.Counts.Failed > allowed) && step.Counts.Done > 0 && shape.Table is { } name)
             await table.MarkCompleteAsync(name, ct);
         var recomputed = views.Sum(view => view.Job.Audit.Recomputed);
         return recomputed == 0 ? step : step with { Correction = await auditor.CorrectionAsync(run, recomputed, ct) };

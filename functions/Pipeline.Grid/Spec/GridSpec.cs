@@ -52,7 +52,7 @@ public sealed record GridSpec(
         public readonly UnitPolicy.Fields Policy = new(table);
         public readonly UnitBounds.Fields Bounds = new(table);
         public readonly SpecField<int?> MaxFailedUnits = table.Integer("maxFailedUnits", 0, int.MaxValue,
-            "The job fails if more work units do. By default it completes with a warning, unless all fail.");
+            "The job fails if more work units do. By default it fails at its end if any has failed.");
         public readonly SpecField<int> TrialUnits = table.Integer("trialUnits", 0, 1_000, Scheduling.Trial.DefaultUnits,
             "How many work units are sent before one is valid. If they all fail, so does the job. 0 sends all at once.");
         public readonly SpecField<long?> Seed = table.Integer("seed", 0, long.MaxValue,

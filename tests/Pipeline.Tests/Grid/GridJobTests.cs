@@ -310,7 +310,7 @@ public sealed class GridJobTests
         await using var hub = new GridHub();
         hub.WhileWaiting = () => AllAsync(hub, 6, _ => n => n == 3 ? Encoding.ASCII.GetBytes("rubbish") : SquareApplication.Answer(n));
 
-        var output = await hub.RunAsync(units: 5);
+        var output = await hub.RunAsync(units: 5, """, "maxFailedUnits": 1""");
 
         Assert.Equal(Expected(5).Where(r => !r.StartsWith("u3,", StringComparison.Ordinal)), (await hub.RowsAsync(output)).Order(StringComparer.Ordinal));
         Assert.Equal(1, output.Statistics["unitsFailed"]);

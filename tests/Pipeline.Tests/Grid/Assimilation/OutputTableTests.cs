@@ -70,7 +70,7 @@ public sealed class OutputTableTests
         await using var hub = new GridHub();
         hub.WhileWaiting = () => hub.WorkAsync(GridRuns.Host(0), unit => unit == 1 ? [0] : SquareApplication.Answer(unit), tasks: 1);
 
-        var output = await hub.RunAsync(units: 4, Output + """, "minQuorum": 1, "maxErrorResults": 0""");
+        var output = await hub.RunAsync(units: 4, Output + """, "minQuorum": 1, "maxErrorResults": 0, "maxFailedUnits": 1""");
 
         Assert.Equal(output.Files, (output with { Files = [output.Files[0]] }).AllFiles());
     }

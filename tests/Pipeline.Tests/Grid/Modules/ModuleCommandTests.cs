@@ -111,7 +111,7 @@ public sealed class ModuleCommandTests : IDisposable
     public async Task Result_OfAJobThatLacksAUnit_WarnsInEveryFormat()
     {
         await File.WriteAllTextAsync(_folder["data", "m", "in.txt"], "1 10\n9223372036854775807 9223372036854775808\n");
-        Spec("collatz", """ "recordsPerUnit": 1 """, """ "id": "partly", "input": { "file": "m/in.txt" }, """);
+        Spec("collatz", """ "recordsPerUnit": 1 """, """ "id": "partly", "maxFailedUnits": 1, "input": { "file": "m/in.txt" }, """);
         await RunAsync(ExitCode.Ok, "run", "spec.json", "--volunteers", "2");
 
         foreach (var format in (string[])["table", "csv", "jsonl"])

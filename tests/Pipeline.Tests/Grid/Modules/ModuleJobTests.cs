@@ -66,8 +66,8 @@ public sealed class ModuleJobTests : IDisposable
             "kind": "grid", "name": "g", "application": "wasm", "parameters": { "module": "work/m.wasm", "folder": "work/in" }
             """;
 
-        var partial = await RunAsync($$"""{ {{Fields}} }""");
-        var limited = await RunAsync($$"""{ {{Fields}}, "maxFailedUnits": 0 }""");
+        var partial = await RunAsync($$"""{ {{Fields}}, "maxFailedUnits": 1 }""");
+        var limited = await RunAsync($$"""{ {{Fields}} }""");
         File.Delete(_folder["data", "work", "in", "x.txt"]);
         var clean = await RunAsync($$"""{ {{Fields}}, "maxFailedUnits": 0 }""");
 
