@@ -14,7 +14,8 @@ internal sealed partial class Backfills(JobService jobs)
     /// <summary>Starts a backfill, or finds the one that is running or has completed.</summary>
     /// <returns>The id of its workflow.</returns>
     /// <exception cref="SpecException">The spec or the range is not valid.</exception>
-    /// <exception cref="ConflictException">Another backfill of the spec is running for some of the dates.</exception>
+    /// <exception cref="ConflictException">Another backfill of the spec is running for some of the dates, or its schedule has
+    /// added their rows.</exception>
     public async Task<string> StartAsync(DurableTaskClient client, ReadOnlyMemory<byte> json, BackfillRange range, CancellationToken ct)
     {
         var spec = jobs.Parse(json);
@@ -35,6 +36,8 @@ internal sealed partial class Backfills(JobService jobs)
         try
         {
             var runs = WorkflowSpec.Read(jobs.Parse(workflow), []).Steps.Select(run => run.Name).ToHashSet();
+            if (!range.Rerun && spec.Schedule is not null && AddsRows(spec.Document))
+                await EnsureWereNotScheduledAsync(client, spec.Id ?? spec.Name, runs, ct);
             var resumed = new Resumption([], []);
             foreach (var other in earlier)
             {
@@ -76,6 +79,33 @@ internal sealed partial class Backfills(JobService jobs)
         return await StartAsync(client, JsonSerializer.SerializeToUtf8Bytes(backfill.GetProperty("job")), range, ct);
     }
 
+    // The job of a scheduled run has the schedule's name and the time, by which a backfill names its step.
+    private static async Task EnsureWereNotScheduledAsync(DurableTaskClient client, string schedule, HashSet<string> runs, CancellationToken ct)
+    {
+        if (runs.Count == 0) return;
+        var (first, last) = (runs.Min(StringComparer.Ordinal)!, runs.Max(StringComparer.Ordinal)!);
+        var prefix = $"{schedule}-{first[..first.AsSpan().CommonPrefixLength(last)]}";
+        var scheduled = await client.GetAllInstancesAsync(new OrchestrationQuery(InstanceIdPrefix: prefix, PageSize: 1000))
+            .Where(job => !job.IsCompleted || job.RuntimeStatus == OrchestrationRuntimeStatus.Completed)
+            .Select(job => job.InstanceId[(schedule.Length + 1)..]).Where(runs.Contains).Order(StringComparer.Ordinal).ToListAsync(ct);
+        if (scheduled.Count == 0) return;
+        throw new ConflictException($"The schedule '{schedule}' has run {scheduled.Count} of these times, from {scheduled[0]} to "
+            + $"{scheduled[^1]}, and the job would add their rows again. Choose other dates, or delete those rows and use --rerun.");
+    }
+
+    // Also in the steps of a workflow.
+    private static bool AddsRows(JsonElement spec)
+    {
+        Nesting.EnsureStack();
+        return spec.ValueKind == JsonValueKind.Object && spec.EnumerateObject().Any(field => field.Name switch
+        {
+            "mode" => field.Value.ValueKind == JsonValueKind.String && field.Value.ValueEquals("append"),
+            "query" => Insert().IsMatch(
+                field.Value.ValueKind == JsonValueKind.Array ? string.Join('\n', field.Value.EnumerateArray()) : field.Value.ToString()),
+            _ => AddsRows(field.Value),
+        });
+    }
+
     private async Task SubmitAsync(DurableTaskClient client, byte[] workflow, string id, Resumption resumed, CancellationToken ct)
     {
         try
@@ -112,6 +142,9 @@ internal sealed partial class Backfills(JobService jobs)
 
     [GeneratedRegex(@"^[A-Za-z0-9]+-[0-9a-f]{8}-\d{6}-\d{6}(-\d+)?\z")]
     private static partial Regex DerivedId();
+
+    [GeneratedRegex(@"\binsert\s+into\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Insert();
 }
 
 /// <summary>What to backfill.</summary>

@@ -198,6 +198,24 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
 
     [Fact]
     [Trait("Tier", "Full")]
+    public async Task Backfill_OfTimesThatTheScheduleHasAppended_IsRejected()
+    {
+        const string Job = """
+            "kind": "batch", "name": "nightly", "query": "select day($day::date) as n", "output": { "dataset": "nights", "mode": "append" }
+            """;
+        var ran = $$"""{ {{Job}}, "id": "nightly-20260102T0500Z", "parameters": { "day": "2026-01-02" } }""";
+        await _bed.RunAsync("submit", _bed.Write("ran.json", ran), "--wait");
+        var spec = _bed.Write("nightly.json", $$"""{ {{Job}}, "schedule": "0 5 * * *", "parameters": { "day": "{today}" } }""");
+
+        var rejected = await _bed.TryAsync("backfill", spec, "--from", "2026-01-01", "--to", "2026-01-03");
+        await _bed.RunAsync("backfill", spec, "--from", "2026-01-01", "--to", "2026-01-01");
+
+        Assert.Contains("has run 1 of these times", rejected.Error, StringComparison.Ordinal);
+        Assert.Equal("1 2", await _bed.QueryAsync("from nights order by n"));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
     public async Task Subscription_WhenAJobOrStatementWritesItsInput_RunsAndRejectsALoop()
     {
         await _bed.ReplaceAsync("source", "select 1 as n");
