@@ -95,10 +95,6 @@ public sealed record BatchPlan(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<SourceRead>? Reads { get; init; }
 
-    /// <summary>The warnings that come with its result; null for none.</summary>
-    [JsonInclude]
-    internal IReadOnlyList<string>? Warnings { get; init; }
-
     /// <summary>What its output must pass; null for nothing.</summary>
     [JsonInclude]
     internal PlannedChecks? Checks { get; init; }

@@ -123,11 +123,11 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             : await PlanAsync(spec, tables, query, score, cancellationToken, MaxDirectPartitions);
         if (!job.IsOnlyDescribed && query.Limit is null && !tables.Any(table => table.IsLocal)) Disk?.EnsureFits(plan, query);
         if (!tables.Any(table => table.IsLocal)) plan = RemoteBundles.AddTo(plan, Shares(spec, tables).ParallelTasks, Disk);
+        PseudonymGenerations.Check(plan, tables, query.Reads);
         return StatementStages.AddTo(plan, lowered) with
         {
             Apply = apply,
             CompleteAt = completeAt,
-            Warnings = PseudonymGenerations.Warnings(plan, tables, query.Reads),
             IsDeterministic = query.IsDeterministic,
             Checks = spec.Checks,
             Export = spec.Export,

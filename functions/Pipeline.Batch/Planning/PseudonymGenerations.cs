@@ -3,21 +3,20 @@ using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>Warns of a query that reads pseudonyms of several key generations, which never match. It uses the planner's footers.</summary>
+/// <summary>Rejects a query that reads pseudonyms of several key generations, which never match. It uses the planner's footers.</summary>
 internal static class PseudonymGenerations
 {
-    /// <summary>The warnings; null for none.</summary>
-    public static IReadOnlyList<string>? Warnings(BatchPlan plan, IReadOnlyList<OpenTable> tables, IReadOnlyList<TableRead> reads)
+    /// <exception cref="StorageException">The plan reads several.</exception>
+    public static void Check(BatchPlan plan, IReadOnlyList<OpenTable> tables, IReadOnlyList<TableRead> reads)
     {
         var found = plan.Tables.SelectMany(table => Find(
             tables.First(open => open.Schema.Name == table.Name), table.Files,
             reads.First(read => NameScope.Same(read.Table, table.Name)))).Distinct().ToList();
-        if (found.Count == 0) return null;
-        var newest = found.MaxBy(column => column.Generation)!;
-        var warnings = found.Where(column => column.Generation < newest.Generation).Select(old =>
-            $"{old.Dataset}.{old.Name} has pseudonyms of an earlier key, which match none in {newest.Dataset}.{newest.Name}. "
-            + $"Refresh or recompute {old.Dataset}, or remap the column with 'pipeline datasets pseudonyms'.");
-        return ReadWarnings.Join(null, [.. warnings]);
+        var newest = found.MaxBy(column => column.Generation);
+        if (found.FindAll(column => column.Generation < newest!.Generation) is not [var first, ..] outdated) return;
+        var names = string.Join(", ", outdated.Select(old => $"{old.Dataset}.{old.Name}").Distinct());
+        throw new StorageException($"Pseudonyms of an earlier key, in {names}, match none in {newest!.Dataset}.{newest.Name}. "
+            + $"Refresh or recompute {first.Dataset}, or remap the column with 'pipeline datasets pseudonyms'.");
     }
 
     private static IEnumerable<Column> Find(OpenTable table, IEnumerable<BatchFile> files, TableRead read)

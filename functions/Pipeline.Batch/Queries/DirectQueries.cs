@@ -75,7 +75,6 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         if (bytes > MostBytes) return null;
         using var memory = await Memory.TryReserveAsync(bytes, cancellationToken);
         if (memory is null) return null;
-        ReadWarnings.Add(plan.Warnings);
         var folder = TaskFolder.Create();
         QueryAnswer? answer = null;
         try

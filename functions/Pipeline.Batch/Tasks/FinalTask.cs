@@ -15,7 +15,6 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
 
     private async Task<BatchOutcome> EndAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken ct)
     {
-        ReadWarnings.Add(plan.Warnings);
         ReadWarnings.Add(plan.Statement?.Notices);
         var summary = plan.Target.SummaryColumns;
         var outcome = new BatchOutcome(new TaskReport(), [.. summary.Select(column => new ResultColumn(column.Name, column.Type))], []);

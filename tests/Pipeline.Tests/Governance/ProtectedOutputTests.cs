@@ -49,11 +49,10 @@ public sealed class ProtectedOutputTests : GovernedApp
         Assert.Contains("stored keeps old pseudonyms in email, who", notes, StringComparison.Ordinal);
         Assert.DoesNotContain("safe keeps", notes, StringComparison.Ordinal);
         const string Join = "select count(*) as n from safe join stored on who = safe.email";
-        const string Warning = "stored.who has pseudonyms of an earlier key";
-        Assert.Contains(Warning, (await App.TryAsync("query", Join)).Error, StringComparison.Ordinal);
-        Assert.Contains(Warning, (await App.TryAsync("run", Spec("joined", Join))).Error, StringComparison.Ordinal);
-        var byId = await App.TryAsync("query", "select safe.name from safe join stored using (id)");
-        Assert.DoesNotContain(Warning, byId.Error, StringComparison.Ordinal);
+        const string Outdated = "stored.who, match none in safe.email";
+        await AssertFailsAsync(Outdated, "query", Join);
+        await AssertFailsAsync(Outdated, "run", Spec("joined", Join));
+        Assert.Equal("2", await App.QueryAsync("select count(*) from safe join stored using (id)"));
         await ForgetAsync();
         Assert.Equal("1", await App.QueryAsync("select id from stored union select id from copied where id < 3"));
 
