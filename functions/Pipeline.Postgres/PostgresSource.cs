@@ -31,10 +31,11 @@ internal static class PostgresSource
             if (table.Columns.Count == 0
                 || table.Columns.DistinctBy(c => c.Name, StringComparer.OrdinalIgnoreCase).Count() < table.Columns.Count)
                 throw new StorageException($"{table.Sql} has no columns, or two whose names differ only in case. Read it through a view.");
+            // Each range is read at its own moment, so a row must not move between ranges. Keys rarely change.
             var column = (partitionColumn ?? table.Indexes.Select(index => index.Columns[0]).FirstOrDefault()) is { } by
                 ? table.Column(by) : null;
             if (column is null && partitions > 1)
-                throw new StorageException($"{table.Sql} has no index to partition it by. Add &partitionColumn=NAME.");
+                throw new StorageException($"{table.Sql} has no key to partition it by. Add &partitionColumn=NAME.");
             var (rows, bytes) = await EstimateAsync(connection, table, ct);
             var count = column is null ? 1 : partitions ?? (int)Math.Clamp(bytes / RangeBytes, 1, MaxDefaultRanges);
             string?[] bounds = [null, .. count == 1 ? [] : await BoundsAsync(connection, table, column!, count, bytes, ct), null];

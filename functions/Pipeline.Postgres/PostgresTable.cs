@@ -8,7 +8,7 @@ namespace Pipeline.Postgres;
 /// <param name="Sql">Its quoted name, with its schema.</param>
 /// <param name="CanSample">Whether it supports TABLESAMPLE.</param>
 /// <param name="Columns">Its columns.</param>
-/// <param name="Indexes">The columns of its B-tree indexes, the primary key first.</param>
+/// <param name="Indexes">The columns of its unique B-tree indexes, the primary key first.</param>
 internal sealed record PostgresTable(
     string Sql, bool CanSample, IReadOnlyList<PostgresColumn> Columns, IReadOnlyList<(bool IsPrimary, string[] Columns)> Indexes)
 {
@@ -37,8 +37,8 @@ internal sealed record PostgresTable(
           SELECT attname::text FROM unnest(indkey::int2[]) WITH ORDINALITY k(number, place)
           JOIN pg_attribute ON attrelid = indrelid AND attnum = k.number WHERE place <= indnkeyatts ORDER BY place)
         FROM pg_index JOIN pg_class c ON c.oid = indexrelid JOIN pg_am m ON m.oid = c.relam
-        WHERE indrelid = $1::oid AND amname = 'btree' AND indisvalid AND indpred IS NULL AND indkey[0] <> 0
-        ORDER BY indisprimary DESC, indisunique DESC, indexrelid
+        WHERE indrelid = $1::oid AND amname = 'btree' AND indisvalid AND indisunique AND indpred IS NULL AND indkey[0] <> 0
+        ORDER BY indisprimary DESC, indexrelid
         """;
 
     /// <summary>Looks up a name as SQL would: unquoted parts are lower-cased, and the schema defaults to the search path.</summary>

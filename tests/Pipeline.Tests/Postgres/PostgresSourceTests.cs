@@ -14,6 +14,8 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
                CASE WHEN i % 7 > 0 THEN 'o''\' || md5(i::text) END AS "Odd ""name", timestamptz '2026-01-01' + i * interval '1 hour' AS at
         FROM generate_series(1, 4000) i;
         CREATE UNIQUE INDEX IF NOT EXISTS orders_id ON orders (id);
+        CREATE TABLE IF NOT EXISTS visits (updated_at timestamptz);
+        CREATE INDEX IF NOT EXISTS visits_updated_at ON visits (updated_at);
         CREATE OR REPLACE VIEW all_orders AS SELECT * FROM orders
         """;
 
@@ -171,7 +173,8 @@ public sealed class PostgresSourceTests(TestDatabase database) : IClassFixture<T
     [InlineData("db:orders where false", "PostgreSQL")]
     [InlineData("db:orders?partitionColumn=shp", "has no column 'shp'. Did you mean 'shop'?")]
     [InlineData("db:orders?partitions=0", "'partitions=0' is not a valid option.")]
-    [InlineData("db:all_orders?partitions=2", "has no index to partition it by")]
+    [InlineData("db:all_orders?partitions=2", "has no key to partition it by")]
+    [InlineData("db:visits?partitions=2", "has no key to partition it by")]
     [InlineData("dbb:orders", "There is no connection 'dbb'.")]
     public async Task Table_ThatIsWrong_IsAFaultOfTheSpec(string table, string expected)
     {
