@@ -32,7 +32,8 @@ internal static class QueryCopies
         }
         catch (CliException e) when (e.Fault.Status is 404 or 405)
         {
-            context.Note($"Every user can read the copy '{dataset}', because the app is older than version 1.3.");
+            throw new CliException(CliFault.InvalidInput(
+                "The app is older than version 1.3, so every user could read its copy of the file.", "Upgrade it, or upload the file."), e);
         }
     }
 
