@@ -22,13 +22,15 @@ internal static class AddedRows
         IObjectStore store, DeltaLog log, DeltaSnapshot table, long version, bool mayRepeat, CancellationToken ct)
     {
         var files = new Dictionary<string, DeltaAdd>(StringComparer.Ordinal);
+        var guard = mayRepeat ? null : new RepeatGuard(table, files);
         for (var next = version + 1; next <= table.Version; next++)
         {
             var commit = await log.CommitAtAsync(table, next, ct)
                 ?? throw new UntrackedRowsException($"version {next} is older than its retention period");
-            Apply(files, commit, next, mayRepeat);
+            Apply(files, commit, next, guard);
         }
 
+        guard?.CheckDeliveries(version);
         foreach (var file in files.Values.Where(file => !table.Files.ContainsKey(file.Key)))
         {
             if (await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct) is null)
@@ -38,7 +40,7 @@ internal static class AddedRows
         return [.. files.Values];
     }
 
-    private static void Apply(Dictionary<string, DeltaAdd> files, TableCommit commit, long version, bool mayRepeat)
+    private static void Apply(Dictionary<string, DeltaAdd> files, TableCommit commit, long version, RepeatGuard? guard)
     {
         var (operation, added) = (commit.Operation, commit.Added.ToList());
         var (isDelete, replacesAll) = (DeltaOperations.IsDelete(operation), DeltaOperations.ReplacesTable(operation));
@@ -50,8 +52,9 @@ internal static class AddedRows
             throw new UntrackedRowsException($"version {version} ({operation}) changed existing rows");
         var removed = commit.Removed.Select(file => RewriteMarks.IdOf(file.Path)).ToHashSet();
         var isRestated = replacesAll || added.Exists(RewriteMarks.IsRestatement);
-        if (!mayRepeat && isRestated && added.Count > 0 && !removed.IsSubsetOf(files.Keys))
+        if (guard is not null && isRestated && added.Count > 0 && !removed.IsSubsetOf(files.Keys))
             throw new UntrackedRowsException($"version {version} ({operation}) replaced rows that were read, perhaps by the same rows");
+        guard?.Check(commit, version);
 
         // Another engine's DELETE may not say which file has become which. The rows then count as they were added.
         string? Source(DeltaAdd file) => RewriteMarks.SourceOf(file)

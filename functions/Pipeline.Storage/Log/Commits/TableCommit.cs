@@ -47,6 +47,9 @@ internal sealed class TableCommit
     /// <summary>All files that join the table, also those of a compaction.</summary>
     public IEnumerable<DeltaAdd> Written => _actions.Select(action => action.Add).OfType<DeltaAdd>();
 
+    /// <summary>The files that leave the table although its rows stay, as in a compaction.</summary>
+    public IEnumerable<DeltaRemove> Vacated => _actions.Select(action => action.Remove).OfType<DeltaRemove>().Where(file => !file.DataChange);
+
     /// <summary>For messages and for <see cref="DeltaOperations"/>; empty if the writer has named none.</summary>
     public string Operation => _info?.Operation ?? "";
 

@@ -198,9 +198,12 @@ public sealed class TransactionTests : IDisposable
         await CommitAsync(bed, id);
 
         var table = (await bed.Listing.Log.FindAsync("a", default))!;
-        var added = await AddedRows.SinceAsync(bed.Store, bed.Listing.Log, table, 0, mayRepeat: false, default);
         Assert.Equal(2, table.Version);
-        Assert.Equal([2, 3], added.Select(ValueOf).Order());
+        Assert.Equal([2, 3], (await ReadAsync(mayRepeat: true)).Select(ValueOf).Order());
+        // The inserted rows may stand for the deleted ones.
+        await Assert.ThrowsAsync<UntrackedRowsException>(() => ReadAsync(mayRepeat: false));
+
+        Task<IReadOnlyList<DeltaAdd>> ReadAsync(bool mayRepeat) => AddedRows.SinceAsync(bed.Store, bed.Listing.Log, table, 0, mayRepeat, default);
 
         async Task RewriteAllAsync(TableCommitter tables, string job)
         {

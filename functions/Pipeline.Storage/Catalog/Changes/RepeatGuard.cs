@@ -1,0 +1,66 @@
+namespace Pipeline.Storage;
+
+/// <summary>Follows the commits since an incremental reader's last run, and rejects new rows that stand for rows that it has read.</summary>
+/// <param name="table">The table's latest version.</param>
+/// <param name="unread">The files that were added since that run, by their ids. The caller updates them after each check.</param>
+internal sealed class RepeatGuard(DeltaSnapshot table, IReadOnlyDictionary<string, DeltaAdd> unread)
+{
+    // The files into which unread ones were merged, by their ids, and whether they may have read rows too.
+    private readonly Dictionary<string, bool> _merged = [];
+
+    private ILookup<long?, FileRecord> EndedIn => field ??= FileRecords.History(table).ToLookup(past => past.Version, past => past.File);
+
+    /// <summary>Checks the next commit.</summary>
+    /// <exception cref="UntrackedRowsException">It has replaced rows that were read.</exception>
+    public void Check(TableCommit commit, long version)
+    {
+        var addsRows = !DeltaOperations.IsDelete(commit.Operation) && commit.Added.Any(file => RewriteMarks.SourceOf(file) is null);
+        if (addsRows && !commit.Removed.All(file => HasOnlyUnreadRows(file, commit, version)))
+        {
+            var names = EndedIn[version].Select(file => file.ShownName()).ToList();
+            var ofFiles = names.Count == 0 ? "" : $", of {FileNames.Some(names)}";
+            throw new UntrackedRowsException($"version {version} ({commit.Operation}) replaced rows that were read{ofFiles}");
+        }
+
+        TrackMerges(commit);
+    }
+
+    /// <summary>Checks that no unread file was in the table before, up to a version, and has been deleted in between.</summary>
+    /// <exception cref="UntrackedRowsException">One was.</exception>
+    public void CheckDeliveries(long lastRead)
+    {
+        if (unread.Count == 0 || LoadOptions.Of(table).Duplicates != LoadPolicy.Reject) return;
+        var earlier = FileRecords.History(table).Select(past => past.File).Where(file => file.Version <= lastRead)
+            .Select(file => file.ContentKey()).OfType<string>().ToHashSet();
+        var files = unread.Values.Select(file => FileRecords.Of(table).GetValueOrDefault(UploadOrigin.NameOf(file) ?? ""));
+        if (files.FirstOrDefault(file => file is { MayRepeat: false } && earlier.Contains(file.ContentKey() ?? "")) is { } again)
+            throw new UntrackedRowsException($"'{again.ShownName()}' has the content of a deleted file, whose rows may have been read");
+    }
+
+    private bool HasOnlyUnreadRows(DeltaRemove file, TableCommit commit, long version)
+    {
+        var id = RewriteMarks.IdOf(file.Path);
+        if (unread.ContainsKey(id)) return true;
+        var ended = EndedIn[version].ToList();
+        if (!_merged.TryGetValue(id, out var hasReadRows))
+            return ended.Exists(one => one.Rows == 0 && one.Name == DatasetUploads.ShownName(Uri.UnescapeDataString(file.Path)));
+
+        // An upload has cut the rows of some names out of it.
+        var names = unread.Values.Select(UploadOrigin.NameOf).ToHashSet();
+        return ended.Count > 0 && ended.TrueForAll(one => one.Rows == 0 || names.Contains(one.Name))
+            && (!hasReadRows || commit.Added.Any(rest => RewriteMarks.SourceOf(rest) == id));
+    }
+
+    private void TrackMerges(TableCommit commit)
+    {
+        var sources = commit.Vacated.Select(file => RewriteMarks.IdOf(file.Path)).ToList();
+        var mergesUnread = sources.Exists(id => unread.ContainsKey(id) || _merged.ContainsKey(id));
+        var mergesRead = sources.Exists(id => !unread.ContainsKey(id) && _merged.GetValueOrDefault(id, true));
+        foreach (var file in commit.Written)
+        {
+            var id = RewriteMarks.IdOf(file.Path);
+            if (RewriteMarks.SourceOf(file) is { } source && _merged.TryGetValue(source, out var hasReadRows)) _merged[id] = hasReadRows;
+            else if (!file.DataChange && mergesUnread) _merged[id] = mergesRead;
+        }
+    }
+}
