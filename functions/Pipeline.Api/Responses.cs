@@ -70,7 +70,8 @@ public static class Responses
     internal static IActionResult? ProblemOf(Exception exception) => exception switch
     {
         SpecException e => ProblemOf(e),
-        ConflictException or DatasetNotEmptyException => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, exception.Message),
+        ConflictException or DatasetNotEmptyException or DeliveryConflictException =>
+            Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, exception.Message),
         IConflict e => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, $"{exception.Message} {e.Advice}".TrimEnd()),
         NotFoundException or DatasetNotFoundException => ProblemOf(exception, ProblemTypes.NotFound, StatusCodes.Status404NotFound),
         DataPolicyException { Rule: DataAccess.Rule } e => ProblemOf(e, ProblemTypes.Forbidden, StatusCodes.Status403Forbidden),

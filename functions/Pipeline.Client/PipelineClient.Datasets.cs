@@ -16,7 +16,8 @@ public partial class PipelineClient
     private const int PartBytes = 16 << 20;
 
     /// <summary>Creates a dataset from a file, or adds the file to it, and waits until its rows are available. They replace those of an
-    /// earlier file with the same name; <see cref="DatasetView.Upload"/> says how many.</summary>
+    /// earlier file with the same name from the same folder; <see cref="DatasetView.Upload"/> says how many. If that came from another
+    /// folder, the file is rejected: use <see cref="AppendAsync"/> or <see cref="OverwriteAsync"/>.</summary>
     /// <param name="dataset">The dataset's name.</param>
     /// <param name="file">A Parquet, CSV, TSV, JSON, Avro, Excel or Arrow file.</param>
     /// <param name="text">Options for parsing a text file; null to detect them.</param>
@@ -33,8 +34,15 @@ public partial class PipelineClient
         string dataset, string file, TextOptions? text = null, CancellationToken cancellationToken = default) =>
         UploadAsync(new DatasetUpload(dataset, text ?? TextOptions.None) { Appends = true }, file, cancellationToken);
 
+    /// <summary>Replaces the rows of any earlier file with the same name, wherever that came from.</summary>
+    /// <inheritdoc cref="UploadAsync(string, string, TextOptions, bool, CancellationToken)"/>
+    public Task<DatasetView> OverwriteAsync(
+        string dataset, string file, TextOptions? text = null, CancellationToken cancellationToken = default) => UploadAsync(
+        new DatasetUpload(dataset, text ?? TextOptions.None) { Terms = new() { OverwritesRows = true } }, file, cancellationToken);
+
     private async Task<DatasetView> UploadAsync(DatasetUpload upload, string file, CancellationToken cancellationToken)
     {
+        upload = upload with { Terms = upload.Terms with { Folder = UploadTerms.IdOf(Path.GetDirectoryName(Path.GetFullPath(file))!) } };
         var sent = await SendFileAsync(upload, Path.GetFileName(file), file, _ => { }, cancellationToken).ConfigureAwait(false);
         var (view, job) = await CompleteUploadAsync(upload, cancellationToken).ConfigureAwait(false);
         if (job is null)

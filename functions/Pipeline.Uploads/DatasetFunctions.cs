@@ -194,6 +194,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Query("wait",
         "1: the file is added only when the upload is completed. Always so once a job, a stream or a replacement has written the dataset.",
         0, 1, 0)]
+    [TakesTerms]
     [TakesTable]
     [Takes("application/octet-stream")]
     [BuffersBody]
@@ -226,6 +227,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Query("upload", UploadId.Description + " Without it, the files that were uploaded without an id are added.")]
     [Query("replace", "1: the uploaded files replace all existing data in the dataset.", 0, 1, 0)]
     [Query("ifEmpty", "1: 409 if the dataset has rows at the commit, or files that wait for an import job. It needs an id.", 0, 1, 0)]
+    [TakesTerms]
     [Answers(200, typeof(DatasetView))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
@@ -237,18 +239,19 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     {
         var replace = Responses.Number(request.Query, "replace", 0, 1) == 1;
         var upload = UploadId.Read(request.Query);
+        var terms = TakesTermsAttribute.Read(request.Query);
         if (Responses.Number(request.Query, "ifEmpty", 0, 1) == 1)
-            return await CompleteIfEmptyAsync(name, upload, replace, cancellationToken);
+            return await CompleteIfEmptyAsync(name, upload, replace, terms, cancellationToken);
         // The blob trigger may not have noticed copied files yet.
         if (upload is null) await receipts.NoteNewAsync(name, cancellationToken);
         await receipts.ReleaseAsync(name, cancellationToken);
         if (client is not null && await HasWaitingFilesAsync(name, cancellationToken))
         {
-            var hasOthers = await writer.Completer.CompleteAsync(name, upload, replace, cancellationToken) is not null;
+            var hasOthers = await writer.Completer.CompleteAsync(name, upload, replace, cancellationToken, terms: terms) is not null;
             if (await imports.StartAsync(client, name, replace && !hasOthers, cancellationToken) is { } id) return JobsFunctions.Accepted(request, client, id, ImportJobKind.Name);
         }
 
-        var commit = await writer.CompleteAsync(name, upload, replace, cancellationToken);
+        var commit = await writer.CompleteAsync(name, upload, replace, cancellationToken, terms: terms);
         return await CommitResponse.CreateAsync(commit?.Table, DescribeAsync, commit?.Summary);
 
         async Task<DatasetView> DescribeAsync()
@@ -287,14 +290,14 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         return waiting.Any(one => !one.Note.IsCopy || !options.Ignores(one.File.Path));
     }
 
-    private async Task<IActionResult> CompleteIfEmptyAsync(string name, string? upload, bool replace, CancellationToken ct)
+    private async Task<IActionResult> CompleteIfEmptyAsync(string name, string? upload, bool replace, UploadTerms terms, CancellationToken ct)
     {
         if (upload is null || replace)
             throw new SpecException("", "'ifEmpty' needs 'upload', and cannot be combined with 'replace'.", ProblemTypes.InvalidRequest);
         // An import job makes its own commit.
         if (await receipts.FindFirstWaitingAsync(name, ct) is { } file)
             throw new ConflictException($"'{file}' waits to be imported into the dataset. Choose another name, or append to it.");
-        var commit = await writer.CompleteAsync(name, upload, replace, ct, ifEmpty: true);
+        var commit = await writer.CompleteAsync(name, upload, replace, ct, ifEmpty: true, terms);
         return await CommitResponse.CreateAsync(commit?.Table, () => datasets.DescribeAsync(name, ct), commit?.Summary);
     }
 }

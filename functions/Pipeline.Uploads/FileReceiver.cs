@@ -12,6 +12,7 @@ internal sealed class FileReceiver(
     private readonly UploadOptions _options = new(TakesTableAttribute.Read(query), Responses.Number(query, "wait", 0, 1) == 1, null)
     {
         Id = UploadId.Read(query),
+        Terms = TakesTermsAttribute.Read(query),
         Replaces = Responses.Number(query, "replace", 0, 1) == 1,
         AwaitsLog = Responses.Number(query, "log", 0, 1) == 1,
         Overwrites = query["overwrite"].ToString() is { Length: > 0 } etag ? etag : null,
@@ -42,7 +43,8 @@ internal sealed class FileReceiver(
                     options => writer.WriteLargeAsync(dataset, _path, whole, options, cancellationToken), cancellationToken);
             }
 
-            await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, _path), _options.Text, _options.IsHeld, cancellationToken);
+            var note = new WaitingFile(_options.Text, _options.IsHeld) { Terms = _options.Terms };
+            await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, _path), note, cancellationToken);
             return await DescribeAsync(_ => writer.KeepAsync(dataset, _path, whole, cancellationToken), cancellationToken);
         }
         catch (InvalidDataException e)

@@ -18,11 +18,11 @@ internal sealed class TakesTableAttribute : Attribute, IQueryParameters
         new("types", "SQL types of columns, for instance amount=DECIMAL(12,2),id=VARCHAR."),
         new("sheet", "The sheet of an Excel workbook, if several contain rows."),
         new("variable", "The variable of a NetCDF file whose cells are the rows."),
-        new("keep", "What a text file keeps as written: empty-rows, spaces, apostrophes or all, separated by commas."),
+        new("keep", "What a text file keeps as written: empty-rows, spaces, apostrophes, all, totals or incomplete, separated by commas."),
         new("aliases", "The table's names for the file's columns, for instance Betrag AS amount."),
         new("currency", "The currency signs that numbers may have, separated by commas."),
         new("negatives", "How negative numbers are written: minus, or brackets for (7.50) too."),
-        new("quoting", "Whether quotes enclose the values of a text file: on or off."),
+        new("quoting", "How the values of a text file are quoted: on, off, or with quotes that are doubled or follow a backslash."),
         new("trailer", "The first values of the lines below the table, separated by commas; * matches any characters."),
     ];
 

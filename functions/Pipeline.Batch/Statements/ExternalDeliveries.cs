@@ -14,10 +14,13 @@ internal sealed record RecordChanges(List<string> Removed, List<FileRecord> Stor
 internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot table, FileListing listing, LoadSchema schema)
 {
     private const int ParallelFiles = 2;
+    private const int ParallelSmallFiles = 16;
+    private const int SmallFileBytes = 1 << 20;
 
     // As they will be after the commit.
     private readonly Dictionary<string, FileRecord> _records = new(FileRecords.Of(table));
     private readonly ConcurrentDictionary<ObjectInfo, FileFindings> _hashes = new();
+    private readonly Dictionary<ObjectInfo, string> _originals = [];
     private readonly LoadOptions _options = LoadOptions.Of(table);
 
     /// <summary>Whether each new file is read before the load, because an option may reject it.</summary>
@@ -42,8 +45,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
     public bool MayBeUnchanged(ObjectInfo file) => RecordOf(file)?.Hash is not null && ContentHash.IsExact(file);
 
     /// <summary>Whether a file has the content that was loaded under its name.</summary>
-    public async Task<bool> IsUnchangedAsync(ObjectInfo file, CancellationToken ct) =>
-        MayBeUnchanged(file) && RecordOf(file)!.Hash == (await HashAsync(file, ct)).Hash;
+    public async Task<bool> IsUnchangedAsync(ObjectInfo file, CancellationToken ct) => MayBeUnchanged(file)
+        && ContentMatcher.Classify(new Delivery(file, await HashAsync(file, ct)) { Name = NameOf(file) }, RecordOf(file)) == DeliveryKind.Same;
 
     /// <summary>Records a new version of a loaded file that is not loaded itself.</summary>
     public async Task RecordVersionAsync(ObjectInfo file, bool isUndecided, CancellationToken ct)
@@ -119,6 +122,31 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         }
     }
 
+    /// <summary>Finds the copies among files that are not read before the load. Only those with another file's size are compared.</summary>
+    /// <param name="files">The files that the run would load.</param>
+    /// <param name="bad">Those that it skips, with the reasons. It gains the copies.</param>
+    /// <param name="ct">Cancels the reads.</param>
+    public async Task FindCopiesAsync(List<ObjectInfo> files, Dictionary<ObjectInfo, string> bad, CancellationToken ct)
+    {
+        var others = _records.Values.Where(record => !record.IsSkipped()).ExceptBy(files.Select(NameOf), record => record.Name).ToList();
+        var sizes = files.Select(file => file.Length).Concat(others.Select(record => record.Bytes)).CountBy(size => size).ToDictionary();
+        var similar = files.Where(file => sizes[file.Length] > 1 && !bad.ContainsKey(file)).OrderBy(file => file.Path.Length).ToList();
+        var parallel = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = similar.TrueForAll(file => file.Length <= SmallFileBytes) ? ParallelSmallFiles : ParallelFiles,
+            CancellationToken = ct,
+        };
+        await Parallel.ForEachAsync(similar, parallel, async (file, token) => await HashAsync(file, token));
+        var originals = new ContentMatcher.Originals();
+        foreach (var record in others) originals.Add(record);
+        foreach (var file in similar)
+        {
+            // Files without rows may well be equal.
+            if (originals.Add(NewRecord(file, rows: 1).With(_hashes[file])) is { } original && (await ReadAsync(file, schema, ct)).Footer.Rows > 0)
+                SkipCopy(file, original, bad);
+        }
+    }
+
     /// <summary>Records the other files of a run.</summary>
     /// <param name="files">Those that it would load.</param>
     /// <param name="bad">Those that it skips, with the reasons. It gains those that are rejected here.</param>
@@ -141,8 +169,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         }
 
         StoreUnlessDuplicates(read, bad);
-        foreach (var file in bad.Keys.Where(file => RecordOf(file)?.IsSkipped() != true))
-            Store(NewRecord(file, rows: 0) with { Defects = [new FileDefect(FileDefectKind.Skipped)] });
+        foreach (var file in bad.Keys.Where(file => RecordOf(file)?.Find(FileDefectKind.Skipped) != SkipOf(file)))
+            Store(NewRecord(file, rows: 0) with { Defects = [SkipOf(file)] });
         await WithdrawRemovedAsync(ct);
     }
 
@@ -201,9 +229,17 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         foreach (var (delivery, record) in files.OrderBy(file => file.Key.Name.Length))
         {
             if (_options.Duplicates == LoadPolicy.Allow || originals.Add(record) is not { } original) Store(record);
-            else bad[delivery.File] = $"It has the same content as '{original}'.";
+            else SkipCopy(delivery.File, original, bad);
         }
     }
+
+    private void SkipCopy(ObjectInfo file, string original, Dictionary<ObjectInfo, string> bad)
+    {
+        _originals[file] = original;
+        bad[file] = SkipOf(file).Explain(table.Dataset, NewRecord(file, rows: 0));
+    }
+
+    private FileDefect SkipOf(ObjectInfo file) => new(FileDefectKind.Skipped, _originals.GetValueOrDefault(file, ""));
 
     // The job may read only the folder that it names.
     private async Task<bool> IsGoneAsync(FileRecord record, CancellationToken ct)

@@ -82,6 +82,7 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
             var fresh = pending.Where(file => file.IsNew).IntersectBy(loaded, file => file.Object).Select(file => file.Object);
             foreach (var (file, former) in FilePositions.FindUnrecordedMoves(log!, listing, [.. fresh]))
                 bad[file] = FormerPaths.Explain(target, former);
+            if (IsForJob && !readsFirst) await deliveries.FindCopiesAsync(loaded, bad, ct);
         }
 
         if (deliveries is not null) await deliveries.AdmitAsync(loaded, bad, load.SkipsBadFiles, ct);

@@ -39,19 +39,19 @@ internal static class TaskRecords
         return byTask.SelectMany(records => records).OrderBy(record => record.Hash is null).DistinctBy(record => record.Name);
     }
 
-    /// <summary>The records for a pseudonymised table. Its files are not read before the load, so duplicates show only now.</summary>
+    /// <summary>Checks for the duplicates that show only now that the tasks have read the files.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="ledger">Its records after the commit.</param>
+    /// <param name="loaded">The records of the tasks, each with its name in the ledger, which a pseudonymised table conceals.</param>
     /// <exception cref="IncompatibleColumnsException">One is a duplicate, and the table rejects those.</exception>
-    public static async Task<List<FileRecord>> ConcealAsync(
-        DatasetPseudonyms pseudonyms, DeltaSnapshot table, List<FileRecord> records, CancellationToken ct)
+    public static void RejectDuplicates(DeltaSnapshot table, List<FileRecord> ledger, IEnumerable<(FileRecord File, FileRecord Stored)> loaded)
     {
-        var concealed = await pseudonyms.ConcealAsync(records, ct);
-        if (LoadOptions.Of(table).Duplicates != LoadPolicy.Reject) return concealed;
-        var duplicates = FileRecords.After(table, [], concealed).Where(file => file.Find(FileDefectKind.Duplicate) is not null)
-            .Select(file => file.Name).ToHashSet();
-        var rejected = records.Where((_, i) => duplicates.Contains(concealed[i].Name)).Select(file => file.Name).ToList();
-        if (rejected.Count == 0) return concealed;
+        if (LoadOptions.Of(table).Duplicates != LoadPolicy.Reject) return;
+        var duplicates = ledger.Where(file => file.Find(FileDefectKind.Duplicate) is not null).Select(file => file.Name).ToHashSet();
+        var rejected = loaded.Where(one => duplicates.Contains(one.Stored.Name)).Select(one => one.File.Name).ToList();
+        if (rejected.Count == 0) return;
         throw new IncompatibleColumnsException($"Nothing was loaded, as these files equal others: {FileNames.Some(rejected)}. "
-            + $"Remove or exclude them, or run {LoadOptions.Statement(table.Dataset, "duplicates", "allow")}.");
+            + $"Remove or exclude them, or to count their rows again, run {LoadOptions.Statement(table.Dataset, "duplicates", "allow")}.");
     }
 
     private static async Task<FileRecord> IdentifyAsync(

@@ -13,10 +13,28 @@ internal static partial class EmptyPeriods
     private const int AnyLeapYear = 2000;
 
     /// <summary>The records of a table's runs without rows that a plan's reads cover.</summary>
-    public static async Task<List<ReadRecord>> FindCoveredAsync(BatchPlan plan, DeltaSnapshot? table, CancellationToken ct)
+    public static Task<List<ReadRecord>> FindCoveredAsync(BatchPlan plan, DeltaSnapshot? table, CancellationToken ct) =>
+        FindCoveredAsync(plan, ReadRecord.Of(table).Where(record => record.IsOfEmptyPeriod()), ct);
+
+    /// <summary>Rejects a run without rows if a report by period still has the partition of an earlier run for that period.</summary>
+    /// <exception cref="SpecException">It has. The run has no row that could tell whether the partition is the one that it means.</exception>
+    public static async Task EnsureLeavesNoRowsAsync(BatchPlan plan, DeltaSnapshot table, CancellationToken ct)
+    {
+        if (table.Metadata.PartitionColumns is not [var column] || plan.Reads?.Any(read => read.Period is not null) != true) return;
+        var partitions = table.Files.Values.ToLookup(file => ReadRecord.KeyOf(file.PartitionValues));
+        var earlier = ReadRecord.Of(table).Where(record =>
+            record is { ReplacesAll: false, Partitions: [var key] } && partitions.Contains(key) && record.Reads.Any(read => read.Period is not null));
+        if (await FindCoveredAsync(plan, earlier, ct) is not [var only]) return;
+        var value = partitions[only.Partitions[0]].First().PartitionValues.GetValueOrDefault(column);
+        var condition = $"{SqlText.Name(column)} {(value is null ? "IS NULL" : $"= {SqlText.Literal(value)}")}";
+        throw new SpecException("/output/mode", $"The query has no rows for a period of which '{table.Dataset}' has those of an earlier run. "
+            + $"If they no longer count, run DELETE FROM {SqlText.Name(table.Dataset)} WHERE {condition}, and then the job again.");
+    }
+
+    private static async Task<List<ReadRecord>> FindCoveredAsync(BatchPlan plan, IEnumerable<ReadRecord> records, CancellationToken ct)
     {
         var covered = new List<ReadRecord>();
-        foreach (var record in ReadRecord.Of(table).Where(record => record.IsOfEmptyPeriod()))
+        foreach (var record in records)
         {
             if (await record.Reads.Where(read => read.Period is not null).ToAsyncEnumerable().AllAsync(IsCoveredAsync, ct))
                 covered.Add(record);

@@ -44,10 +44,12 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
         List<DeltaTransaction> records = [];
         if (write.Plan.Records is { } files)
         {
-            var ofTasks = files.AwaitsTasks ? await TaskRecords.ReadAsync(publisher.Store, write.Run, ct) : [];
-            if (files.AwaitsTasks && (await relations.FindPseudonymsAsync(Output.Dataset, ct)).Columns.Count > 0)
-                ofTasks = await TaskRecords.ConcealAsync(publisher.Tables.Pseudonyms, table, [.. ofTasks], ct);
-            records = FileRecords.ReplaceAll(table, FileRecords.After(table, files.Removed, [.. files.Stored, .. ofTasks]));
+            List<FileRecord> ofTasks = files.AwaitsTasks ? [.. await TaskRecords.ReadAsync(publisher.Store, write.Run, ct)] : [];
+            var isPseudonymised = files.AwaitsTasks && (await relations.FindPseudonymsAsync(Output.Dataset, ct)).Columns.Count > 0;
+            var stored = isPseudonymised ? await publisher.Tables.Pseudonyms.ConcealAsync(ofTasks, ct) : ofTasks;
+            var ledger = FileRecords.After(table, files.Removed, [.. files.Stored, .. stored]);
+            TaskRecords.RejectDuplicates(table, ledger, ofTasks.Zip(stored));
+            records = FileRecords.ReplaceAll(table, ledger);
         }
         else if (change is { Removed.Count: > 0 })
         {
@@ -134,6 +136,8 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
         var replaced = removed.Select(file => IncrementalRead.KeyOf(partitionBy.Select(file.PartitionValues.GetValueOrDefault)));
         if (plan.ReplaceablePartitions is { } replaceable && replaced.Except(replaceable).Any())
             throw new SpecException([PartialReplace(output)]);
+        if (table is not null && added.Count == 0 && output.Mode == BatchOutputSpec.ReplacePartitions)
+            await EmptyPeriods.EnsureLeavesNoRowsAsync(plan, table, ct);
         // A job that reads its output may write the same rows again. Any other leaves nothing of what incremental jobs have written.
         var readsOutput = plan.Tables.Any(read => read.Dataset == output.Dataset);
         var invalidated = output.Mode == BatchOutputSpec.Replace && !readsOutput

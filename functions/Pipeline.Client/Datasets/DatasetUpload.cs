@@ -15,6 +15,9 @@ internal sealed record DatasetUpload(string Dataset, TextOptions Text, bool Repl
     /// <summary>Whether the files are added beside earlier ones of the same names, instead of replacing those.</summary>
     public bool Appends { get; init; }
 
+    /// <summary>How the files relate to those that the table has.</summary>
+    public UploadTerms Terms { get; init; } = UploadTerms.None;
+
     /// <summary>Whether the files are a Delta table's, so that only its log adds them.</summary>
     public bool HasLog { get; init; }
 
@@ -32,5 +35,6 @@ internal sealed record DatasetUpload(string Dataset, TextOptions Text, bool Repl
     public ConcurrentDictionary<string, SemaphoreSlim> PartGates { get; } = new();
 
     /// <summary>The query parameters that name the upload.</summary>
-    public IEnumerable<string> ToQuery() => new[] { Id is null ? null : $"upload={Id}", Replaces ? "replace=1" : null }.OfType<string>();
+    public IEnumerable<string> ToQuery() =>
+        new[] { Id is null ? null : $"upload={Id}", Replaces ? "replace=1" : null }.OfType<string>().Concat(Terms.ToQuery());
 }

@@ -52,6 +52,10 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal bool? HasQuotes { get; init; }
 
+    /// <summary>Whether a backslash escapes quotes and itself inside quoted values; null to detect that.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal bool? HasEscapes { get; init; }
+
     /// <summary>The options that the file must not contradict; null if all options only settle what is ambiguous.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal FormatRules? Rules { get; init; }
@@ -65,7 +69,7 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
         {
             var name = word.Replace("-", "", StringComparison.Ordinal);
             keep |= char.IsLetter(word[0]) && Enum.TryParse<KeepOptions>(name, ignoreCase: true, out var one) ? one
-                : throw new FormatException($"Cannot keep '{word}'. Use empty-rows, spaces, apostrophes or all.");
+                : throw new FormatException($"Cannot keep '{word}'. Use empty-rows, spaces, apostrophes, all, totals or incomplete.");
         }
 
         return keep;
@@ -95,7 +99,10 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
     private static partial Regex Type();
 
     /// <summary>The parameters of a query that say it, each as NAME=VALUE.</summary>
-    internal IEnumerable<string> ToQuery() => new (string Name, string? Value)[]
+    internal IEnumerable<string> ToQuery() => ToParameters().Select(o => $"{o.Name}={Uri.EscapeDataString(o.Value)}");
+
+    /// <summary>The options that are set, by their names over HTTP.</summary>
+    internal IEnumerable<(string Name, string Value)> ToParameters() => new (string Name, string? Value)[]
     {
         ("decimal", Decimal?.ToString()),
         ("dateOrder", DateOrder?.ToString()),
@@ -110,15 +117,25 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
         ("currency", Currency),
         ("negatives", HasBrackets switch { true => "brackets", false => "minus", null => null }),
         ("trailer", Trailer),
-        ("quoting", HasQuotes switch { true => "on", false => "off", null => null }),
-    }.Where(o => o.Value is not null).Select(o => $"{o.Name}={Uri.EscapeDataString(o.Value!)}");
+        ("quoting", HasEscapes switch
+        {
+            true => "backslash",
+            false => "doubled",
+            null => HasQuotes switch { true => "on", false => "off", null => null },
+        }),
+    }.Where(o => o.Value is not null).Select(o => (o.Name, o.Value!));
 
     /// <summary>The type that a column is to have; null where it is told from its values.</summary>
     internal string? TypeOf(string column) => Types.FirstOrDefault(t => string.Equals(t.Key, column, StringComparison.OrdinalIgnoreCase)).Value;
 }
 
 /// <summary>The options that a table stores as rules. Each is the statement that changes the rule for a file; null for no rule.</summary>
-internal sealed record FormatRules(string? ChangeDecimal, string? ChangeDateOrder);
+internal sealed record FormatRules(string? ChangeDecimal, string? ChangeDateOrder)
+{
+    /// <summary>Whether the encoding is the table's, and so does not apply to a file that is evidently in UTF-8.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasEncoding { get; init; }
+}
 
 /// <summary>What a text file keeps that is otherwise removed from it.</summary>
 [Flags]
@@ -136,8 +153,14 @@ public enum KeepOptions
     /// <summary>The apostrophe before <c>=</c>, <c>+</c>, <c>-</c> or <c>@</c> that hides a formula from Excel.</summary>
     Apostrophes = 4,
 
-    /// <summary>All of these.</summary>
+    /// <summary>Empty rows, spaces and apostrophes.</summary>
     All = EmptyRows | Spaces | Apostrophes,
+
+    /// <summary>Rows that look like totals or subtotals, for which a file is otherwise rejected.</summary>
+    Totals = 8,
+
+    /// <summary>A last row that is cut off, and formulas without a saved result, for which a file is otherwise rejected.</summary>
+    Incomplete = 16,
 }
 
 /// <summary>The decimal separator.</summary>

@@ -90,7 +90,7 @@ public sealed class DatasetWriter(
         var footer = await FooterReader.ReadAsync(file.Name, name: target, ct);
         // Receiving and converting may have taken minutes.
         relations = catalog.Relations.ForStatement();
-        await Task.WhenAll(ReportColumnsAsync(relations, dataset, target, footer, options, ct), relations.Names.ExistsAsync(dataset, ct));
+        options.OnColumns?.Invoke([.. footer.Columns.Select(column => column.Name)]);
         file.Position = 0;
         if (options.IsHeld || hidden.Count > 0)
         {
@@ -99,7 +99,7 @@ public sealed class DatasetWriter(
             return await StoreAsync(waiting, file, WriteCondition.None, ct, relations) with { Path = target };
         }
 
-        var table = (await relations.FindAsync(dataset, ct)).Table;
+        var table = await FindTableAsync(relations, dataset, target, options, isConverted: parquet is not null, ct);
         ClosedTable.EnsureIsOpen(table);
         if (table is null)
         {
@@ -148,7 +148,7 @@ public sealed class DatasetWriter(
         {
             var footer = await catalog.Footers.ReadAsync(written, ct);
             EncodingGuard.Check(footer, target);
-            await ReportColumnsAsync(catalog.Relations, dataset, target, footer, options, ct);
+            options.OnColumns?.Invoke([.. footer.Columns.Select(column => column.Name)]);
             if (table is null && !isHeld)
             {
                 await _target.CheckAgainstOthersAsync(dataset, written, footer, ct);
@@ -171,7 +171,7 @@ public sealed class DatasetWriter(
         IReadOnlyList<string> hidden, TaskFolder folder, CancellationToken ct)
     {
         var known = KnownColumns.None;
-        var name = target;
+        var (name, own) = (target, options.Text);
         if (TableFile.Is(target))
         {
             // A plain folder has no declared types, so a replacement need not open its files.
@@ -194,7 +194,8 @@ public sealed class DatasetWriter(
         var (parquet, facts) = await TableFile.ConvertAsync(received.Name, name, options.Text, folder, ct, known, report);
         if (facts.Hint is { } hint) options.OnHint?.Invoke(hint);
         var content = await ContentHash.OfFileAsync(received.Name, name, ct);
-        return (parquet == received.Name ? null : parquet, content.With(report));
+        var findings = UploadChoices.Describe(content.With(report), own, options.Text, isCommaSeparated: facts.Separator == ",");
+        return (parquet == received.Name ? null : parquet, findings);
     }
 
     // The rows of the file of a plain folder that is about to be overwritten.
@@ -233,19 +234,13 @@ public sealed class DatasetWriter(
         return await StoreAsync(target, file, WriteCondition.None, ct);
     }
 
-    private async Task ReportColumnsAsync(
-        RelationCatalog relations, string dataset, string target, ParquetFooter footer, UploadOptions options, CancellationToken ct)
+    // Only a table holds a file to the load rules. A plain folder of Parquet files stays one, as a Delta log may follow them.
+    private async Task<DeltaSnapshot?> FindTableAsync(
+        RelationCatalog relations, string dataset, string target, UploadOptions options, bool isConverted, CancellationToken ct)
     {
-        List<string> names = [.. footer.Columns.Select(column => column.Name)];
-        options.OnColumns?.Invoke(names);
-        // The files of a Delta table come without an upload id, and may have the columns of any of its versions.
-        if (options.OnHint is null || !options.UsesDatasetTypes || (options.Id is null && DeltaPath.HasUuid(target))) return;
-        if (await _target.FindAsync(relations, dataset, options.Id, ct) is not { } existing) return;
-        if (existing.Files.All(file => DatasetUploads.ShownName(file.Object.Path) == target)) return;
-        var partitions = existing.PartitionColumns;
-        var known = existing.Columns.Select(column => column.Name).Except(partitions, StringComparer.OrdinalIgnoreCase);
-        if (RenamedColumns.Hint(known, names.Except(partitions, StringComparer.OrdinalIgnoreCase), $"dataset '{dataset}'") is { } hint)
-            options.OnHint(hint);
+        if ((await relations.FindAsync(dataset, ct)).Table is { } table) return table;
+        var folder = isConverted ? await _target.FindAsync(relations, dataset, options.Id, ct) : null;
+        return folder?.Files.Any(file => file.Object.Path != target) == true ? await tables.FindAsync(dataset, ct) : null;
     }
 
     // When a Delta table is uploaded again, the files of its earlier versions come too. Adding them would bring deleted rows back.
@@ -280,7 +275,7 @@ public sealed class DatasetWriter(
     {
         if (!options.AwaitsLog && DatasetFolders.IsDataFile(file.Path)
             && (await catalog.Relations.FindAsync(dataset, ct)).Table?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true
-            && await Completer.CommitAsync(dataset, file, ct) is { } summary)
+            && await Completer.CommitAsync(dataset, file, options.Terms, ct) is { } summary)
             options.OnAdded?.Invoke(summary);
     }
 
@@ -303,9 +298,9 @@ public sealed class DatasetWriter(
     /// <summary>Completes the upload with an id.</summary>
     /// <returns>What it has done; null if no file was waiting.</returns>
     internal async Task<UploadCommit?> CompleteAsync(
-        string dataset, string? upload, bool replace, CancellationToken ct, bool ifEmpty = false)
+        string dataset, string? upload, bool replace, CancellationToken ct, bool ifEmpty = false, UploadTerms? terms = null)
     {
-        var commit = await Completer.CompleteAsync(dataset, upload, replace, ct, ifEmpty);
+        var commit = await Completer.CompleteAsync(dataset, upload, replace, ct, ifEmpty, terms);
         try
         {
             if (commit is null) await catalog.FindAsync(dataset, ct);

@@ -68,7 +68,7 @@ internal sealed class KnownContent(DatasetCatalog catalog, TableCommitter tables
         // No writer uses such a name twice.
         if (file.IsParquet && DeltaPath.HasUuid(file.File.Path))
             return !table.Files.ContainsKey(key) && table.Removed.GetValueOrDefault(key)?.Size == file.File.Length;
-        if (!ContentMatcher.HasSameHash(table, file)) return false;
+        if (ContentMatcher.Classify(table, file) != DeliveryKind.Same) return false;
         if (ContentHash.IsExact(file.File)) return true;
 
         // Loading it again is right whatever its content, as long as nothing has changed its rows.

@@ -39,8 +39,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>The uploads that an import job has converted, by name.</summary>
     public IReadOnlyDictionary<string, Delivery> Imports { get; init; } = new Dictionary<string, Delivery>();
 
-    /// <summary>Whether uploaded Parquet files are hashed. Those of jobs are not.</summary>
-    public bool HashesFiles { get; init; }
+    /// <summary>What the sender of uploaded files says; null for the files of jobs, which are not hashed either.</summary>
+    public UploadTerms? Terms { get; init; }
 
     /// <summary>The catalog in which the caller has just resolved the table, for the first attempt; null to resolve the table.</summary>
     public RelationCatalog? Resolved { get; init; }
@@ -53,6 +53,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <param name="superseded">Earlier attempts to upload the same files, which are discarded.</param>
     /// <param name="emptyFiles">The names of uploads that had no rows, and so have no file.</param>
     /// <exception cref="IncompatibleColumnsException">The files do not match the dataset, which is unchanged.</exception>
+    /// <exception cref="DeliveryConflictException">Their sender must decide whether they replace rows.</exception>
     public async Task<UploadCommit> CommitAsync(
         string dataset, IReadOnlyList<ObjectInfo> uploaded, bool replace, CancellationToken ct,
         IEnumerable<ObjectInfo>? superseded = null, IEnumerable<string>? emptyFiles = null)
@@ -69,14 +70,17 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         var columns = WithOriginalTypes(await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct), files);
         var described = files.Select(file => DeltaFiles.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
             .ToList();
-        var uploads = HashesFiles ? await UploadFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct) : Imports;
+        var uploads = Terms is null ? Imports : await UploadFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct, Terms);
+        HashSet<string> unchanged = [];
         DeltaSnapshot? before = null;
         var rowsRemoved = 0L;
         TableChange? last = null;
         var after = await tables.CommitAsync(dataset, async table => last = await ChangeAsync(table), ct, replacesAll: replace, Resolved);
         var warnings = before is null or { AwaitsColumns: true } || after is null ? [] : SchemaChanges(before, after);
         if (after is not null) warnings.AddRange(DescribeDuplicates(after, uploads));
-        return new UploadCommit(columns, new UploadSummary(files.Sum(file => file.Footer.Rows), rowsRemoved, warnings), after)
+        if (unchanged.Count > 0) warnings.Add(KnownUploads.Describe(unchanged));
+        var rowsAdded = files.Where(file => !unchanged.Contains(Delivery.NameOf(file.Object.Path))).Sum(file => file.Footer.Rows);
+        return new UploadCommit(columns, new UploadSummary(rowsAdded, rowsRemoved, warnings), after)
         {
             HasAdded = last is { Added.Count: > 0 },
         };
@@ -87,6 +91,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         {
             before = null;
             rowsRemoved = 0;
+            unchanged = [];
             // Another attempt, or the end of the quiet period, may have committed some of them.
             var isCommitted = described.ToLookup(file => UnloggedFiles.IsKnown(table, file));
             var added = isCommitted[false].ToList();
@@ -94,19 +99,29 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
                 return null;
             if (IfEmpty && table is not null && await RowsAsync(table, [.. table.Files.Values], ct) > 0)
                 throw new DatasetNotEmptyException(dataset);
+            // A file under its own name is a copied one, which has overwritten whatever was there.
+            var sent = added.Where(file => DatasetUploads.HasSuffix(file.Path)).Select(UploadOrigin.NameOf).Concat(emptyFiles ?? []);
+            if (table is not null && !replace)
+                unchanged = await KnownUploads.FindAsync(store, table, uploads.Values.IntersectBy(sent, file => file.Name), ct);
+            List<DeltaAdd> discarded =
+            [
+                .. (superseded ?? []).Select(file => DeltaFiles.Describe(dataset, file)).Where(file => !UnloggedFiles.IsKnown(table, file)),
+                .. added.Where(IsUnchanged),
+            ];
+            if (added.RemoveAll(IsUnchanged) > 0 && added.Count == 0 && emptyFiles?.Any() != true)
+                return new TableChange("WRITE") { Discarded = discarded, DataChange = false };
             var change = new TableChange("WRITE")
             {
                 Added = added,
                 Sources = Sources,
-                Discarded = [.. (superseded ?? []).Select(file => DeltaFiles.Describe(dataset, file))
-                    .Where(file => !UnloggedFiles.IsKnown(table, file))],
+                Discarded = discarded,
                 Columns = columns,
                 PartitionBy = partitionBy,
                 IsWhole = true,
                 KeepsAutoCommit = !replace,
                 Transactions = replace ? [.. ReadPosition.AfterReplace(table, isEmpty: files.All(file => file.Footer.Rows == 0))] : [],
             };
-            var admitted = files.Where((_, i) => !UnloggedFiles.IsKnown(table, described[i])).ToList();
+            var admitted = files.Where((_, i) => !UnloggedFiles.IsKnown(table, described[i]) && !IsUnchanged(described[i])).ToList();
             if (table is null)
                 return WithRecords(change, takesSchema: true, replaced: null);
 
@@ -158,6 +173,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             };
             return await RetypeAsync(table, change, rest.Count > 0 ? [] : removed, files, ct);
 
+            bool IsUnchanged(DeltaAdd file) => unchanged.Contains(UploadOrigin.NameOf(file) ?? "");
+
             // The files of a job are no deliveries.
             TableChange WithRecords(TableChange write, bool takesSchema, IEnumerable<string>? replaced)
             {
@@ -168,7 +185,12 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
                     TakesSchema = takesSchema,
                 };
                 var records = rules.Admit(Sources is null ? admitted : [], replaced);
-                return write with { Transactions = [.. write.Transactions, .. Positions, .. records] };
+                var areFirst = takesSchema || table!.Files.Count == 0;
+                return write with
+                {
+                    Transactions = [.. write.Transactions, .. Positions, .. records],
+                    Properties = UploadChoices.ToProperties(table, areFirst ? uploads.Values : [], takesSchema),
+                };
             }
         }
     }

@@ -13,16 +13,18 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     /// <param name="replace">Whether they replace all that the dataset has.</param>
     /// <param name="ct">Cancels the commit.</param>
     /// <param name="ifEmpty">Whether they are rejected if the dataset has rows.</param>
+    /// <param name="terms">What their sender says; null for nothing.</param>
     /// <returns>What they have done; null if there are none.</returns>
     /// <exception cref="StorageException">They are rejected, and have been removed.</exception>
-    public async Task<UploadCommit?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct, bool ifEmpty = false)
+    public async Task<UploadCommit?> CompleteAsync(
+        string dataset, string? upload, bool replace, CancellationToken ct, bool ifEmpty = false, UploadTerms? terms = null)
     {
         for (var attempt = 1; ; attempt++)
         {
             var waiting = await WaitingAsync(dataset, path => DatasetUploads.UploadOf(path) == upload, ct);
             try
             {
-                if (waiting.Count > 0) return await CommitAsync(dataset, waiting, replace, ifEmpty, ct);
+                if (waiting.Count > 0) return await CommitAsync(dataset, waiting, replace, ifEmpty, terms ?? UploadTerms.None, ct);
                 await tables.FindAsync(dataset, ct);
                 return null;
             }
@@ -44,8 +46,8 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
 
     /// <summary>Commits one file at once.</summary>
     /// <exception cref="StorageException">It is rejected, and has been removed.</exception>
-    public async Task<UploadSummary> CommitAsync(string dataset, ObjectInfo file, CancellationToken ct) =>
-        (await CommitAsync(dataset, [file], replace: false, ifEmpty: false, ct)).Summary;
+    public async Task<UploadSummary> CommitAsync(string dataset, ObjectInfo file, UploadTerms terms, CancellationToken ct) =>
+        (await CommitAsync(dataset, [file], replace: false, ifEmpty: false, terms, ct)).Summary;
 
     /// <summary>Deletes the files of an upload that was not completed.</summary>
     public async Task AbortAsync(string dataset, string upload, CancellationToken ct)
@@ -93,7 +95,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     }
 
     private async Task<UploadCommit> CommitAsync(
-        string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, bool ifEmpty, CancellationToken ct)
+        string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, bool ifEmpty, UploadTerms terms, CancellationToken ct)
     {
         // Errors of the dataset's own files are no reason to reject new ones.
         if (!replace)
@@ -106,10 +108,10 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
                 files[i] = await PseudonymiseAsync(files[i], hidden, ct);
             files = [.. files.DistinctBy(file => file.Path)];
-            var committer = new UploadCommitter(store, catalog, tables) { IfEmpty = ifEmpty, HashesFiles = true };
+            var committer = new UploadCommitter(store, catalog, tables) { IfEmpty = ifEmpty, Terms = terms };
             commit = await CommitLatestAsync(committer, dataset, files, replace, ct);
         }
-        catch (StorageException e) when (IsRejection(e) || e is DatasetNotEmptyException)
+        catch (StorageException e) when (IsRejection(e) || e is DatasetNotEmptyException or DeliveryConflictException)
         {
             await RejectAsync(dataset, files, hidden.Count > 0, e, ct);
             throw;

@@ -91,7 +91,7 @@ internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter table
         {
             Overwrite = folder.Overwrite,
             Copies = copies,
-            HashesFiles = true,
+            Terms = UploadTerms.None,
         };
         if (unknown.Count > 0) await UploadCompleter.CommitLatestAsync(committer, folder.Dataset, unknown, replace: false, ct);
 

@@ -76,7 +76,10 @@ public sealed class ImportActivities(
             ? (await pseudonyms.FindAsync(dataset, cancellationToken)).Columns : [];
         var known = await ColumnsOfAsync(table, replace, hidden, cancellationToken);
         foreach (var (file, note) in waiting)
-            files.Add(await DivideAsync(file, options.Complete(note.Options, file.Path), known, cancellationToken));
+        {
+            var divided = await DivideAsync(file, options.Complete(note.Options, file.Path), known, cancellationToken);
+            files.Add(note.Terms is null ? divided : divided with { Terms = note.Terms, OwnOptions = note.Options });
+        }
 
         var isOfCopies = batch is not null || (!replace && waiting.Count > 0 && waiting.TrueForAll(one => one.Note.IsCopy));
         var plan = new ImportPlan(dataset, replace, files)
@@ -117,7 +120,7 @@ public sealed class ImportActivities(
             return whole with { Parts = (int)((file.Length + PartBytes - 1) / PartBytes) };
         if (file.Length <= PartBytes || !TableFile.IsPlainText(TxtFiles.AsTable(file.Path))) return whole;
         if (await TryWithAsync(known, options, ct) is not { } columns) return whole;
-        var context = new ReadContext(options, columns);
+        var context = new ReadContext(options, columns) { Name = file.Path };
         var layout = await PlainText.GuessAsync(
             (offset, buffer) => store.ReadRangeAsync(file.Container, file.Path, offset, buffer, file.ETag, ct), file.Length, context, ct);
         if (layout is null) return whole;

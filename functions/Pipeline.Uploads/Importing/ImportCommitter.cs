@@ -34,7 +34,7 @@ internal sealed class ImportCommitter(
         if (plan.IsOfCopies)
             rejected = await new CopiedBatch(plan, catalog, tables, receipts).CommitAsync(FirstPartOf, CommitCopiesAsync, ct);
         else
-            await CommitAsync([.. plan.Files], await Concurrent.SelectAsync(plan.Files, file => DescribeAsync(file, ct), ct), null, ct);
+            await CommitUploadAsync(ct);
 
         var outcome = Summarize([.. rejected.Select(one => Path.GetFileName(one.File.Path))]);
         try
@@ -54,6 +54,21 @@ internal sealed class ImportCommitter(
     }
 
     private static ResultColumn ToResult(ColumnSchema column) => new(column.Name, column.Type);
+
+    private async Task CommitUploadAsync(CancellationToken ct)
+    {
+        try
+        {
+            await CommitAsync([.. plan.Files], await Concurrent.SelectAsync(plan.Files, file => DescribeAsync(file, ct), ct), null, ct);
+        }
+        catch (DeliveryConflictException)
+        {
+            // A rejected file is tried again as a copied one, which would replace the rows. The client has the originals.
+            foreach (var file in plan.Files.Where(file => file.Terms is not null))
+                await Store.DeleteIfMatchAsync(DatasetFolders.Container, file.Path, file.ETag, ct);
+            throw;
+        }
+    }
 
     private async Task CommitNewContentAsync(ImportFile[] sources, CancellationToken ct)
     {
@@ -80,7 +95,9 @@ internal sealed class ImportCommitter(
         var hash = parts.Exists(part => part.Hash is null) ? null : await CombineAsync(parts.ConvertAll(part => part.Hash!), ct);
         var blob = new ObjectInfo(DatasetFolders.Container, file.Path, file.Length, file.ETag, default);
         // A file that is read in several parts has only plain values, so the parts differ only in their hashes.
-        return _deliveries[file.Path] = new Delivery(blob, parts[0] with { Hash = hash });
+        var findings = parts[0] with { Hash = hash };
+        if (file.OwnOptions is { } own) findings = UploadChoices.Describe(findings, own, file.Options);
+        return _deliveries[file.Path] = new Delivery(blob, findings) { Terms = file.Terms };
     }
 
     private async Task<string> CombineAsync(List<string> hashes, CancellationToken ct) => hashes.Exists(ContentHash.IsKeyed)

@@ -36,6 +36,12 @@ internal sealed record ImportFile(string Path, string ETag, long Length, TextOpt
     /// <summary>The choices in its layout, for the file's record; null if it has none.</summary>
     public IReadOnlyList<ReadChoice>? Choices { get; init; }
 
+    /// <summary>What its sender says; null for a copied file.</summary>
+    public UploadTerms? Terms { get; init; }
+
+    /// <summary>Those of the <see cref="Options"/> that came with the upload; null for a copied file.</summary>
+    public TextOptions? OwnOptions { get; init; }
+
     /// <summary>Where a part begins and ends, but for the rows that its ends cut. It has the byte before, which tells whether a row begins right there.</summary>
     public (long From, long To) Range(int part) => (part == 0 ? FirstRow : Length * part / Parts - 1, part + 1 == Parts ? Length : Length * (part + 1) / Parts);
 }

@@ -24,6 +24,10 @@ public sealed record WaitingFile(TextOptions Options, bool IsHeld = false, strin
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsCopy { get; init; }
 
+    /// <summary>What its sender says; null for a copied file, and before version 1.7.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal UploadTerms? Terms { get; init; }
+
     internal static WaitingFile Copy { get; } = new(TextOptions.None) { IsCopy = true };
 
     internal WaitingFile StartedBy(string? job, ObjectInfo file) => this with { Started = file.ETag, Job = job, Failure = null };
@@ -71,7 +75,10 @@ public sealed class ImportReceipts(IObjectStore store)
     /// <param name="isHeld">Whether it must not count before that end.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public Task ExpectAsync(string file, TextOptions options, bool isHeld, CancellationToken cancellationToken) =>
-        WriteAsync(Waiting, file, new WaitingFile(options, isHeld), WriteCondition.None, cancellationToken);
+        ExpectAsync(file, new WaitingFile(options, isHeld), cancellationToken);
+
+    /// <summary>Stores the note of a file that is about to come with an upload.</summary>
+    internal Task ExpectAsync(string file, WaitingFile note, CancellationToken ct) => WriteAsync(Waiting, file, note, WriteCondition.None, ct);
 
     /// <summary>Notes a file that has come.</summary>
     /// <param name="file">Its path in the container.</param>

@@ -70,7 +70,7 @@ public sealed class UploadViewTests(DashboardSite site)
     }
 
     [Fact]
-    public async Task Dataset_AFileOfTheSameNameAppended_KeepsTheEarlierRowsAndShowsWhatHasChanged()
+    public async Task Dataset_AFileOfTheSameName_NeedsAChoice_AndThenShowsWhatHasChanged()
     {
         await (await site.AppAsync()).UploadAsync("daily", "export.csv", "n,shop\n1,a\n2,b\n"u8.ToArray());
         await using var tab = await site.OpenAsync("/datasets/daily");
@@ -79,7 +79,9 @@ public sealed class UploadViewTests(DashboardSite site)
         await Button(tab, "Files").ClickAsync();
         await DropAsync(tab, "export.csv", "n,shop\n3.5,c\n,\n"u8.ToArray());
         await tab.SeesAsync("Skipped 1 empty row.");
-        await tab.Page.GetByLabel("Append").CheckAsync();
+        await Button(tab, "Upload").ClickAsync();
+        await tab.SeesAsync("Nothing was changed. Choose above what happens to those rows.");
+        await tab.Page.GetByLabel("If a file has this name").SelectOptionAsync("append");
         await tab.LooksRightAsync("upload-append");
         await Button(tab, "Upload").ClickAsync();
 

@@ -52,8 +52,9 @@ internal sealed class FakeApp : IAsyncDisposable
     {
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
         using var reader = new StreamReader(http.Request.Body, System.Text.Encoding.Latin1);
-        // Upload ids are random, so they are left out of the line.
-        var target = Regex.Replace(http.Features.Get<IHttpRequestFeature>()!.RawTarget, "upload=[0-9a-f]{12}&?", "").TrimEnd('?');
+        // Upload ids and folders are random, so the terms of an upload are left out of the line.
+        var raw = http.Features.Get<IHttpRequestFeature>()!.RawTarget;
+        var target = Regex.Replace(raw, "(?<=[?&])(upload|folder|overwriteRows|copy)=[0-9a-f]+&?", "").TrimEnd('?', '&');
         var request = new Request(
             $"{http.Request.Method} {target}",
             await reader.ReadToEndAsync(),

@@ -33,7 +33,7 @@ public sealed class BackupTests
         Func<int, Task>[] writers =
         [
             i => app.RunAsync("send", "events", app.Write("events.jsonl", Events(i))),
-            i => app.RunAsync("upload", app.Write($"part{i}.csv", File.ReadAllText(app["ten.csv"])), "uploaded"),
+            i => app.RunAsync("upload", app.Write($"part{i}.csv", File.ReadAllText(app["ten.csv"])), "uploaded", "--allow-duplicates"),
             async _ =>
             {
                 await app.RunAsync("submit", "job.json");

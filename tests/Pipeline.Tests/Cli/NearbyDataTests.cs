@@ -73,7 +73,7 @@ public sealed class NearbyDataTests : IDisposable
         File.Delete(_app[Sample]);
         Assert.Equal("52", await RunAsync());
 
-        await _app.RunAsync("upload", _app.Write("stock.csv", "n\n900\n"), "stock");
+        await _app.RunAsync("upload", _app.Write("stock.csv", "n\n900\n"), "stock", "--overwrite");
         Write(Sample, "n\n4\n");
         Assert.Equal("950", await RunAsync());
     }

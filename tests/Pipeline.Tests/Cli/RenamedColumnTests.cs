@@ -4,23 +4,21 @@ namespace Pipeline.Tests.Cli;
 
 public sealed class RenamedColumnTests
 {
-    private const string Warning = "lacks 'unit_price' and adds 'Unit Price'";
-
     [Theory]
     [Trait("Tier", "Full")]
     [InlineData("tuesday.jsonl", """{"sku":2,"Unit Price":5}""", true)]
     [InlineData("tuesday.csv", "sku,unit_price,note\n2,5,x\n", false)]
     [InlineData("tuesday.csv", "SKU\n2\n", false)]
     [InlineData("monday.csv", "sku,Unit Price\n2,5\n", false)]
-    public async Task Upload_ThatLacksAColumnAndAddsAnother_NamesBoth(string file, string content, bool warns)
+    public async Task Upload_ThatLacksAColumnAndAddsAnother_IsRejectedAndNamesBoth(string file, string content, bool isRejected)
     {
         await using var app = new AppFolder();
         await app.RunAsync("upload", app.Write("monday.csv", "sku,unit_price\n1,4\n"), "prices");
 
         var run = await app.TryAsync("upload", app.Write(file, content), "prices");
 
-        Assert.Equal(0, run.ExitCode);
-        Assert.Equal(warns, run.Error.Contains(warns ? Warning : "lacks", StringComparison.Ordinal));
+        Assert.Equal(isRejected ? 3 : 0, run.ExitCode);
+        Assert.Equal(isRejected, run.Error.Contains("it lacks 'unit_price' and has 'Unit Price'", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -50,7 +48,7 @@ public sealed class RenamedColumnTests
 
         var run = await app.TryAsync("upload", "week", "prices");
 
-        Assert.Contains($"2.csv: Compared with 1.csv, it {Warning}", run.Error, StringComparison.Ordinal);
+        Assert.Contains("'2.csv' seems to have a renamed or missing header: it lacks 'unit_price'", run.Error, StringComparison.Ordinal);
         Assert.Contains("create the table first", run.Error, StringComparison.Ordinal);
         Assert.Equal(3, run.ExitCode);
     }

@@ -11,13 +11,42 @@ public sealed class UploadReportTests
         await app.RunAsync("upload", app.Write("export.csv", "day,amount\n1,10\n1,11\n"), "sales");
 
         var appended = await app.TryAsync("upload", app.Write("export.csv", "day,amount\n2,20\n"), "sales", "--append");
-        await app.RunAsync("upload", "export.csv", "sales", "--append");
+        Assert.Equal(3, (await app.TryAsync("upload", "export.csv", "sales", "--append")).ExitCode);
+        await app.RunAsync("upload", "export.csv", "sales", "--append", "--allow-duplicates");
         var replaced = await app.TryAsync("upload", app.Write("export.csv", "day,amount\n3,30\n"), "sales");
 
         Assert.Contains("Added 1 row and removed 0.", appended.Error, StringComparison.Ordinal);
         Assert.Contains("Added 1 row and removed 2 that earlier files", replaced.Error, StringComparison.Ordinal);
         var rows = await app.TryAsync("query", "select string_agg(amount, ' ' order by amount) as amounts from sales", "-o", "csv");
         Assert.Contains("20 20 30", rows.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Upload_OfAKnownNameFromAnotherFolder_NeedsAChoice()
+    {
+        await using var app = new AppFolder();
+        foreach (var month in (string[])["jan", "feb"]) Directory.CreateDirectory(app[month]);
+        await app.RunAsync("upload", app.Write("jan/sales.csv", "amount\n30\n"), "sales");
+        await app.RunAsync("upload", "jan", "sales");
+        app.Write("feb/sales.csv", "amount\n1\n");
+
+        Assert.Contains("--overwrite", (await app.TryAsync("upload", "feb/sales.csv", "sales")).Error, StringComparison.Ordinal);
+        Assert.Contains("--overwrite", (await app.TryAsync("upload", "feb", "sales")).Error, StringComparison.Ordinal);
+        Assert.Equal("30", await SumAsync("sales"));
+
+        await app.RunAsync("upload", "feb", "sales", "--overwrite");
+        await app.RunAsync("upload", app.Write("feb/sales.csv", "amount\n2\n"), "sales");
+        Assert.Equal("2", await SumAsync("sales"));
+
+        // A query reads the files that it names, whatever they have.
+        app.Write("feb/copy.csv", "amount\n2\n");
+        Assert.Equal("4", await SumAsync("'./feb'"));
+        app.Write("feb/late.txt", "amount\n5\n");
+        Assert.Contains("late.txt", (await app.TryAsync("query", "from './feb'")).Error.Split("error:")[1], StringComparison.Ordinal);
+
+        async Task<string> SumAsync(string table) =>
+            (await app.TryAsync("query", $"select sum(amount) from {table}", "-o", "csv", "--no-header")).Out.Trim();
     }
 
     [Fact]

@@ -87,7 +87,8 @@ public sealed class RowFilesTests : IDisposable
         var row = $$"""{"p":{"a":1},"text":"{{new string('é', 50_000)}}"}""";
         _lake.Write("a.json", $$$"""[{{{string.Join(',', Enumerable.Repeat(row, 45))}}},{"late":7,"p":{"b":2}}]""");
 
-        Assert.Contains("Left out 'late'", await _lake.WarningsAsync("select count(text) from 'lake:in'"), StringComparison.Ordinal);
+        Assert.Contains("?types=late=VARCHAR", await _lake.SqlAsync("from 'lake:in?types=p=JSON'"), StringComparison.Ordinal);
+        Assert.Equal("45", await _lake.SqlAsync("select count(text) from 'lake:in'"));
         Assert.Equal("46", await _lake.SqlAsync("select count(*) from 'lake:in'"));
         Assert.Contains("?types=p=JSON", await _lake.SqlAsync("select p from 'lake:in'"), StringComparison.Ordinal);
         Assert.Equal("7,2", await _lake.SqlAsync("select sum(late), max(p ->> 'b') from 'lake:in?types=late=INT,p=JSON'"));

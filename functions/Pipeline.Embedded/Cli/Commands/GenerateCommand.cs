@@ -79,7 +79,8 @@ internal sealed class GenerateCommand : Verb
         foreach (var dataset in RetailFiles.Datasets)
         {
             var local = LocalDataset.Read(dataset, folder.Path) with { Source = "generated data" };
-            made.Add(await new DatasetUploader(app.Client).UploadAsync(local, dataset, context));
+            var uploader = new DatasetUploader(app.Client) { Terms = new() { OverwritesRows = true } };
+            made.Add(await uploader.UploadAsync(local, dataset, context));
         }
         DatasetText.Answer(context, [.. made]);
     }

@@ -85,7 +85,7 @@ internal sealed class PredictCommand : Verb
             if (needed.TryGetValue(column.Name, out var type) && (type == "VARCHAR") != (column.Type == "VARCHAR"))
                 types.TryAdd(column.Name, ModelColumns.IsExact(type) ? "DOUBLE" : type);
         }
-        if (types.Count > given)
-            await new DatasetUploader(client, spec.Text with { Types = [.. types] }).UploadAsync(local, dataset, context, replace: true);
+        var uploader = new DatasetUploader(client, spec.Text with { Types = [.. types] }) { Terms = new() { IsCopy = true } };
+        if (types.Count > given) await uploader.UploadAsync(local, dataset, context, replace: true);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class TableOptions
 
     private readonly Option<string[]> _keep = new("--keep")
     {
-        Description = "Keep what is otherwise removed from a text file: empty-rows, spaces, apostrophes or all",
+        Description = "Keep what is otherwise removed (empty-rows, spaces, apostrophes, all) or rejected (totals, incomplete)",
         HelpName = "WHAT",
     };
 
@@ -30,7 +30,7 @@ internal sealed class TableOptions
         new("--aliases") { Description = "Other names for columns, e.g. --aliases 'Betrag AS amount'", HelpName = "LIST" },
         new("--currency") { Description = "Currency signs that numbers may have, separated by commas", HelpName = "SIGN" },
         new("--negatives") { Description = "How negative numbers are written: minus, or brackets for (7.50) too", HelpName = "STYLE" },
-        new("--quoting") { Description = "Whether quotes enclose values, if it cannot be detected: on or off", HelpName = "MODE" },
+        new("--quoting") { Description = "How values are quoted, if it cannot be detected: on, off, doubled or backslash", HelpName = "MODE" },
         new("--trailer") { Description = "First values of the lines below the table; * matches any characters", HelpName = "TEXT" },
     ];
 

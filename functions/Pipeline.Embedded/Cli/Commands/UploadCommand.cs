@@ -15,12 +15,18 @@ internal sealed class UploadCommand : Verb
     };
     private readonly Argument<string> _dataset = new("DATASET")
     {
-        Description = "Dataset name; files with the same path are replaced, others are retained",
+        Description = "Dataset name; a file replaces the rows of an earlier one with its path from the same folder",
     };
 
     private readonly Option<bool> _replace = new("--replace") { Description = "Atomically replace the dataset's entire contents with these files" };
 
     private readonly Option<bool> _append = new("--append") { Description = "Keep the rows of earlier files with the same paths" };
+
+    private readonly Option<bool> _overwrite =
+        new("--overwrite") { Description = "Replace the rows of earlier files with the same paths, whatever folder they came from" };
+
+    private readonly Option<bool> _allowDuplicates =
+        new("--allow-duplicates") { Description = "Add a file although another has the same content" };
 
     private readonly Option<string?> _pseudonyms = new("--pseudonyms") { Description = "Columns to pseudonymise from now on, e.g. email,name", HelpName = "COLUMNS" };
 
@@ -36,6 +42,8 @@ internal sealed class UploadCommand : Verb
         Arguments.Add(_dataset);
         Options.Add(_replace);
         Options.Add(_append);
+        Options.Add(_overwrite);
+        Options.Add(_allowDuplicates);
         Options.Add(_pseudonyms);
         Options.Add(_raw);
         _table.AddTo(this);
@@ -53,6 +61,8 @@ internal sealed class UploadCommand : Verb
         var replace = parsed.GetValue(_replace);
         var append = parsed.GetValue(_append);
         if (replace && append) throw new CliException(CliFault.Usage("Specify either --append or --replace."));
+        var terms = new UploadTerms { OverwritesRows = parsed.GetValue(_overwrite), AllowsDuplicates = parsed.GetValue(_allowDuplicates) };
+        if (terms.OverwritesRows && append) throw new CliException(CliFault.Usage("Specify either --append or --overwrite."));
         var local = Read(path, context.Environment.WorkingFolder, parsed, isTable: text != TextOptions.None || append);
         var name = parsed.GetRequiredValue(_dataset);
         await using var app = await context.ConnectAsync();
@@ -67,7 +77,8 @@ internal sealed class UploadCommand : Verb
         }
         else
         {
-            var dataset = await new DatasetUploader(app.Client, text) { Appends = append }.UploadAsync(local, name, context, replace);
+            var uploader = new DatasetUploader(app.Client, text) { Appends = append, Terms = terms };
+            var dataset = await uploader.UploadAsync(local, name, context, replace);
             DatasetText.Answer(context, dataset);
             DatasetText.NoteUpload(context, dataset, replace);
         }

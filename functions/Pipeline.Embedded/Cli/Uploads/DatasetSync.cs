@@ -18,6 +18,11 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
     // Changes when files are read differently, so that a query does not use the copy that an earlier version has made.
     private const string ReaderVersion = "readers=1.3";
 
+    private static readonly UploadTerms s_ofCopy = new() { IsCopy = true, OverwritesRows = true };
+
+    // The receipts have shown which rows came from the folder.
+    private static readonly UploadTerms s_ofFolder = new() { OverwritesRows = true };
+
     private readonly UploadReceipts _receipts = new(context);
     private readonly string _options = Fingerprint.Of(text.ToQuery().Append(ReaderVersion));
     private readonly ConcurrentDictionary<string, string> _checksums = new();
@@ -42,7 +47,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
             if (onlyAdds && !IsDeltaTable)
             {
                 var earlier = local.IsGlob ? await ColumnsAsync() : null;
-                var uploader = new DatasetUploader(client, text) { EarlierColumns = earlier };
+                var uploader = new DatasetUploader(client, text) { EarlierColumns = earlier, Terms = s_ofCopy };
                 await uploader.UploadAsync(local with { Files = changed }, name, context);
                 await SaveAsync("", version: null);
                 return;
@@ -121,7 +126,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
         else
         {
             var files = IsDeltaTable ? local : local with { Files = changed };
-            var view = await new DatasetUploader(client, text).UploadAsync(files, name, context);
+            var view = await new DatasetUploader(client, text) { Terms = s_ofFolder }.UploadAsync(files, name, context);
             await SaveAsync(source, hasOnlyOwnRows ? view.Version : null);
         }
     }
@@ -131,7 +136,8 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
 
     private async Task UploadAllAsync(string source, bool replace)
     {
-        var view = await new DatasetUploader(client, text).UploadAsync(local, name, context, replace && !IsDeltaTable);
+        var uploader = new DatasetUploader(client, text) { Terms = source.Length == 0 ? s_ofCopy : s_ofFolder };
+        var view = await uploader.UploadAsync(local, name, context, replace && !IsDeltaTable);
         await SaveAsync(source, view.Version);
     }
 

@@ -23,6 +23,9 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     /// <inheritdoc cref="DatasetUpload.Appends"/>
     public bool Appends { get; init; }
 
+    /// <summary>What the user has decided. The files' folder is added to it.</summary>
+    public UploadTerms Terms { get; init; } = UploadTerms.None;
+
     /// <summary>Gives <see cref="DatasetUpload.Overwrites"/> for a raw file.</summary>
     public Func<LocalDataset.DataFile, string?>? Overwrites { get; init; }
 
@@ -34,14 +37,18 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     public Task<DatasetView> UploadAsync(LocalDataset local, string dataset, CliContext context, bool replace = false)
     {
         NetCdfSync.EnsureStackable(local, text ?? TextOptions.None);
-        var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace) { Appends = Appends };
+        var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace)
+        {
+            Appends = Appends,
+            Terms = Terms with { Folder = UploadTerms.IdOf(local.RootIn(context.Environment.WorkingFolder)) },
+        };
         if (local.Files.Any(file => file.IsLog))
         {
-            upload = !Appends ? upload with { Id = null, HasLog = true } : throw new CliException(CliFault.InvalidInput(
+            upload = !Appends ? upload with { Id = null, HasLog = true, Terms = UploadTerms.None } : throw new CliException(CliFault.InvalidInput(
                 $"{local.Source} is a Delta table, whose log decides its rows.", "Upload it as another dataset, and INSERT its rows."));
         }
 
-        return UploadAsync(local, upload, context, (progress, hints) => CloseAsync(local, upload, progress, hints, context.Interrupted));
+        return UploadAsync(local, upload, context, (progress, hints) => CloseAsync(upload, progress, hints, context.Interrupted));
     }
 
     /// <summary>Uploads files that programs read by name, and shows how far it is.</summary>
@@ -107,19 +114,12 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
 
     // Of large texts, the app makes rows in a job.
     private async Task<DatasetView> CloseAsync(
-        LocalDataset local, DatasetUpload upload, IProgress<ProgressStep> progress, ConcurrentQueue<string> hints,
-        CancellationToken cancellationToken)
+        DatasetUpload upload, IProgress<ProgressStep> progress, ConcurrentQueue<string> hints, CancellationToken cancellationToken)
     {
-        // The columns of such a file are known only after its import.
-        var mayImport = local.Files.Any(file => file.Length > PipelineClient.MaxFileBytes && TableFile.Is(file.Path));
-        var known = mayImport && !upload.Replaces ? await ColumnsAsync(upload.Dataset, cancellationToken) : [];
         var (view, job) = await client.CompleteUploadAsync(upload, cancellationToken);
         if (job is null) return view!;
         var ended = await client.Watcher(TimeProvider.System).WatchAsync(job.Id, seen => progress.Report(ProgressStep.Of(seen)), cancellationToken);
         foreach (var warning in ended.Output?.Warnings ?? []) hints.Enqueue(Shown.Text(warning));
-        var imported = ended.Output?.Columns.Select(column => column.Name) ?? [];
-        if (RenamedColumns.Hint(known, imported, $"dataset '{upload.Dataset}'") is { } renamed)
-            hints.Enqueue(Shown.Text($"{local.Source}: {renamed}"));
         if (ended is not { Status: JobStatus.Completed, Output: { } output }) throw new CliException(CliFault.JobFailed(ended));
         var summary = UploadSummary.FromImport(output) with { Warnings = [] };
         try
@@ -132,9 +132,6 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
             return new DatasetView(upload.Dataset, output.FileCount, output.Bytes, []) { Upload = summary };
         }
     }
-
-    private async Task<IReadOnlyList<string>> ColumnsAsync(string dataset, CancellationToken cancellationToken) =>
-        [.. (await FindAsync(dataset, cancellationToken))?.Columns?.Select(column => column.Name) ?? []];
 
     private async Task<DatasetView?> FindAsync(string dataset, CancellationToken cancellationToken)
     {
@@ -161,7 +158,6 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         // The log of a table comes last, and in its order: no version may name files that are not there yet.
         foreach (var file in local.Files.Where(f => f.IsLog)) await OneAsync(file, cancellationToken);
         if (local.IsGlob) GlobColumns.Check(local.Source, columns);
-        else if (!local.Files.Any(f => f.IsLog) && GlobColumns.Hint(columns) is { } renamed) hints.Enqueue(Shown.Text(renamed));
 
         async Task OneAsync(LocalDataset.DataFile file, CancellationToken token)
         {

@@ -21,12 +21,6 @@ internal static class GlobColumns
         }
     }
 
-    /// <summary>The same check as a warning, for a folder, which may combine different columns; null if the files agree.</summary>
-    public static string? Hint(IEnumerable<(string File, IReadOnlyList<string> Columns)> files) => Pairs(files)
-        .Select(pair => RenamedColumns.Hint(pair.One.Columns, pair.Next.Columns, pair.One.File) is { } hint
-            ? $"{pair.Next.File}: {hint}" : null)
-        .FirstOrDefault(hint => hint is not null);
-
     private static IEnumerable<((string File, IReadOnlyList<string> Columns) One, (string File, IReadOnlyList<string> Columns) Next)> Pairs(
         IEnumerable<(string File, IReadOnlyList<string> Columns)> files)
     {

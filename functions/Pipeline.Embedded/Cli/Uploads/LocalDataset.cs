@@ -27,6 +27,11 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     /// <summary>Bytes of all files.</summary>
     public long Bytes => Files.Sum(f => f.Length);
 
+    /// <summary>The folder below which the files have their paths.</summary>
+    public string RootIn(string workingFolder) => Photos is null && Files is [var first, ..]
+        ? first.Path.Split('/').Aggregate(first.FullPath, (path, _) => Path.GetDirectoryName(path) ?? path)
+        : Path.GetFullPath(Source, workingFolder);
+
     /// <summary>One file.</summary>
     /// <param name="FullPath">Where it is.</param>
     /// <param name="Path">Its path in the dataset, with <c>/</c> between folders: Hive folders are kept.</param>
@@ -223,9 +228,29 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
             && (IsData(file.FullPath)
                 || (file.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{file.Path}"))));
         if (PhotoFolder.TryRead(shown, all, tables) is { } photos) return photos;
+        RejectTextTables(shown, all, tables);
         // A Delta table comes with its log, which tells which files count.
         List<DataFile> files = [.. tables, .. all.Files.Where(file => file.IsLog && !Path.GetFileName(file.Path).StartsWith('.'))];
         return new LocalDataset(shown, files) { Account = all.Account(files, WhyNoTable) };
+    }
+
+    // A .txt file is skipped, unless its header shows that its rows would be missing.
+    private static void RejectTextTables(string shown, LocalListing all, List<DataFile> tables)
+    {
+        var texts = all.Files.FindAll(file => file is { IsText: true, IsHidden: false });
+        if (texts.Count == 0) return;
+        var headers = tables.Where(file => TableFile.IsPlainText(file.Path)).Select(FirstLine).Where(line => line.Length > 0).ToHashSet();
+        if (headers.Count == 0 || texts.Find(file => headers.Contains(FirstLine(file))) is not { } rows) return;
+        throw new CliException(CliFault.InvalidInput(
+            $"{rows.Path} in {shown} has the header of the tables beside it, but a .txt file in a folder is not read as a table.",
+            "Rename it to .csv, or leave it out with a glob such as '*.csv'."));
+
+        static string FirstLine(DataFile file)
+        {
+            using var text = PortableFile.OpenText(file.FullPath);
+            var start = new char[1 << 12];
+            return new string(start, 0, text.ReadBlock(start)).Split('\n', '\r')[0];
+        }
     }
 
     private static string? ConversionAdvice(string path) => NetCdfFile.ConversionAdvice(path) ?? PhotoFiles.ConversionAdvice(path);

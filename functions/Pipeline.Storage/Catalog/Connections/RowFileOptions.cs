@@ -18,7 +18,7 @@ internal static partial class RowFileOptions
                 (one.Split('=', 2) is [var name, var value] ? With(all, name, value) : null)
                 ?? throw new FormatException($"'{one}' is not a valid option. Use types=COLUMN=TYPE,…, decimal=point or comma, "
                     + "dateOrder=dmy or mdy, header=LINE, separator=CHARACTER, encoding=NAME, variable=NAME, keep=all, "
-                    + "aliases=NAME AS COLUMN, currency=SIGN, negatives=brackets, quoting=on or off, or trailer=TEXT."));
+                    + "aliases=NAME AS COLUMN, currency=SIGN, negatives=brackets, quoting=MODE, or trailer=TEXT."));
         }
         catch (FormatException e)
         {
@@ -42,7 +42,9 @@ internal static partial class RowFileOptions
         ("aliases", _) => all with { Aliases = ColumnAliases.Parse(value).ToString() },
         ("currency", _) => all with { Currency = NumberStyle.CheckSigns(value) },
         ("negatives", _) => all with { HasBrackets = IsFirstChoice(name, value, "brackets", "minus") },
-        ("quoting", _) => all with { HasQuotes = IsFirstChoice(name, value, "on", "off") },
+        ("quoting", "on" or "off") => all with { HasQuotes = value == "on", HasEscapes = null },
+        ("quoting", "doubled" or "backslash") => all with { HasQuotes = true, HasEscapes = value == "backslash" },
+        ("quoting", _) => throw new FormatException("For quoting, use 'on', 'off', 'doubled' or 'backslash'."),
         ("trailer", _) => all with { Trailer = TrailerLines.CheckPatterns(value) },
         _ => null,
     };

@@ -60,6 +60,9 @@ internal sealed record RowFileVersion(
     public bool? HasQuotes { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasEscapes { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Trailer { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -77,6 +80,7 @@ internal sealed record RowFileVersion(
             Currency = options.Currency,
             HasBrackets = options.HasBrackets,
             HasQuotes = options.HasQuotes,
+            HasEscapes = options.HasEscapes,
             Trailer = options.Trailer,
             Rules = options.Rules,
         };
@@ -99,6 +103,7 @@ internal sealed record RowFileVersion(
         Currency = Currency,
         HasBrackets = HasBrackets,
         HasQuotes = HasQuotes,
+        HasEscapes = HasEscapes,
         Trailer = Trailer,
         Rules = Rules,
     };

@@ -121,8 +121,13 @@ internal static class RowFiles
         else if (unknown.Count > 0)
         {
             if (unknown.Count == found.Count) throw LoadTarget.NoCommonColumn(slice.Path);
-            Warn(slice, [$"Left out {FileNames.Some(unknown)}, which the sample lacks. To add a column, use ?types={unknown[0]}=TYPE."]);
+            // A query that leaves out a column names those that it wants.
+            if (version.Types.Keys.Except(slice.Columns, s_names).Any()) return;
+            throw new StorageException($"'{file}' has {FileNames.Some(unknown)}, which the first rows lack, so the result would lack it "
+                + $"too. Add it after the table's name: ?types={string.Join(',', unknown.Take(FileNames.MaxNamed).Select(AsText))}");
         }
+
+        static string AsText(string column) => $"{column}=VARCHAR";
 
         // A task does not know the table's name.
         string AdviseAliases() => LoadOptions.Of(null).AdviseAliases(file, unknown, [.. version.Types.Keys.Except(found, s_names)]);

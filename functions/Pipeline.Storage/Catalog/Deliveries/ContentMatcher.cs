@@ -10,10 +10,21 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     private readonly IReadOnlyDictionary<string, FileRecord> _records = FileRecords.Of(table);
     private readonly bool _allowsDuplicates = LoadOptions.Of(table).Duplicates == LoadPolicy.Allow;
 
-    /// <summary>Whether a file has the content that was loaded under its name.</summary>
-    public static bool HasSameHash(DeltaSnapshot table, Delivery file) =>
-        file.Hash is not null && FileRecords.Of(table).GetValueOrDefault(file.Name) is { } old
-        && KeysOf(file.Name, old.Hash, old.TextHash).Intersect(KeysOf(file.Name, file.Hash, file.Findings.TextHash)).Any();
+    /// <summary>Decides what a file is to its table.</summary>
+    /// <param name="file">The file.</param>
+    /// <param name="loaded">The record of the file with its name; null if there is none.</param>
+    public static DeliveryKind Classify(Delivery file, FileRecord? loaded)
+    {
+        if (loaded?.IsSkipped() != false) return DeliveryKind.New;
+        if (file.Terms is { OverwritesRows: true }) return DeliveryKind.Correction;
+        if (!KeysOf(file.Name, loaded.Hash, loaded.TextHash).Intersect(KeysOf(file.Name, file.Hash, file.Findings.TextHash)).Any())
+            return file.Source is null || file.Source == loaded.Source ? DeliveryKind.Correction : DeliveryKind.Conflict;
+        // An upload may bring other options, under which the same bytes are other rows.
+        return file.Terms is null || (file.Reading is { } reading && reading == loaded.Reading) ? DeliveryKind.Same : DeliveryKind.Correction;
+    }
+
+    /// <summary>Decides what a file is to a table, by the table's ledger.</summary>
+    public static DeliveryKind Classify(DeltaSnapshot table, Delivery file) => Classify(file, FileRecords.Of(table).GetValueOrDefault(file.Name));
 
     /// <summary>The archived files under whose former names some deliveries have other content, and so correct them.</summary>
     public static List<FileRecord> FindCorrected(DeltaSnapshot table, IEnumerable<Delivery> files)
@@ -41,7 +52,9 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         {
             var defects = (file.Defects ?? [])
                 .Where(one => one.Kind is not (FileDefectKind.Duplicate or FileDefectKind.OtherVersion)).ToList();
-            if (originals.Add(file) is { } original) defects.Add(new FileDefect(FileDefectKind.Duplicate, original));
+            var original = originals.Add(file);
+            if (file.MayRepeat) return file;
+            if (original is not null) defects.Add(new FileDefect(FileDefectKind.Duplicate, original));
             else if (versions.OtherOf(file) is { } other) defects.Add(new FileDefect(FileDefectKind.OtherVersion, other.ShownName()));
             return defects.SequenceEqual(file.Defects ?? []) ? file : file with { Defects = defects.Count > 0 ? defects : null };
         });
@@ -95,7 +108,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     {
         if (_allowsDuplicates) return [];
         var names = _records.Values.SelectMany(record => record.AllNames()).ToHashSet();
-        var replacing = files.Where(file => !IsNew(file) && !HasSameHash(table, file))
+        var replacing = files.Where(file => Classify(table, file) == DeliveryKind.Correction)
             .Select(file => _records.GetValueOrDefault(file.Name));
         var outdated = ByContent(
             FileRecords.Superseded(table).Where(old => old.AllNames().Any(names.Contains)).Concat(replacing.OfType<FileRecord>()));
@@ -126,7 +139,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     private static bool IsCompressed(FileRecord original, Delivery file) =>
         Packed.Is(RowOrigins.AsUploaded(file.Name), out var inner) && inner == original.ShownName() && original.Bytes == 0;
 
-    private bool IsNew(Delivery file) => _records.GetValueOrDefault(file.Name)?.IsSkipped() != false;
+    private bool IsNew(Delivery file) => Classify(table, file) == DeliveryKind.New;
 
     // Whether the delivered blob itself is one of the table's files.
     private bool IsDataFile(FileRecord file) =>
@@ -134,7 +147,8 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
 
     private async Task<HashSet<FileRecord>> FindGoneAsync(IEnumerable<FileRecord> files, CancellationToken ct)
     {
-        var candidates = files.Distinct().ToList();
+        // An upload has no blob that could have moved.
+        var candidates = files.Where(file => file is { Reading: null, Source: null }).Distinct().ToList();
         var areGone = await Concurrent.SelectAsync(candidates, isGone, ct);
         return [.. candidates.Where((_, i) => areGone[i])];
     }

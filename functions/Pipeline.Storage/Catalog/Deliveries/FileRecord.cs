@@ -27,7 +27,7 @@ internal enum FileDefectKind
 
 /// <summary>A reason to doubt the rows of a loaded file.</summary>
 /// <param name="Kind">Its kind.</param>
-/// <param name="Subject">The missing columns, or the file that is counted as well; otherwise empty.</param>
+/// <param name="Subject">The missing columns, or the file that has its rows too; otherwise empty.</param>
 internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
 {
     /// <summary>The number of values that are null although the file should have had them; 0 if none are, or before version 1.6.</summary>
@@ -65,6 +65,8 @@ internal sealed record FileDefect(FileDefectKind Kind, string Subject = "")
         FileDefectKind.Subtotals => $"{DescribeAsRead()} Deliver it without them.",
         FileDefectKind.TotalRow => $"{DescribeAsRead()} Deliver it without that row. "
             + $"If the row is no total, run {LoadOptions.Statement(dataset, file.ShownName(), "missing_columns", "allow")}.",
+        FileDefectKind.Skipped when Subject.Length > 0 => $"It has the same content as '{Subject}'. "
+            + $"Remove it, or to count its rows again, run {LoadOptions.Statement(dataset, "duplicates", "allow")}.",
         FileDefectKind.Skipped => "COPY INTO has skipped it, and its job says why. Correct or remove it, and load again.",
         FileDefectKind.Changed => "It has changed since. To load the new content, delete its earlier rows and run COPY INTO with "
             + "ON CHANGE APPEND. To keep them, run it with ON CHANGE SKIP.",
@@ -113,6 +115,15 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
 
     /// <summary>The size of a file behind a connection, by which COPY INTO picks the files to compare with it; otherwise 0.</summary>
     public long Bytes { get; init; }
+
+    /// <summary>A hash of the folder that it was uploaded from, and of its sheet; null if those are not known.</summary>
+    public string? Source { get; init; }
+
+    /// <summary>A hash of how an upload was read; null if equal <see cref="Hash"/>es and options do not prove equal rows.</summary>
+    public string? Reading { get; init; }
+
+    /// <summary>Whether its sender has said that it counts although another file has its content.</summary>
+    public bool MayRepeat { get; init; }
 
     /// <summary>How it was read; null if in the usual way, or before version 1.6.</summary>
     public IReadOnlyList<ReadChoice>? Layout { get; init; }

@@ -49,8 +49,8 @@ internal sealed partial class LoadOptions
     /// <summary>For columns without a default that a file lacks; null for the default, which depends on the file.</summary>
     public LoadPolicy? MissingColumns => Policy("missing_columns", Enum.GetValues<LoadPolicy>());
 
-    /// <summary>For a copied file with the content of another.</summary>
-    public LoadPolicy Duplicates => Policy("duplicates", Enum.GetValues<LoadPolicy>()) ?? LoadPolicy.Warn;
+    /// <summary>For a file with the content of another, or one that seems to be another version of it.</summary>
+    public LoadPolicy Duplicates => Policy("duplicates", Enum.GetValues<LoadPolicy>()) ?? LoadPolicy.Reject;
 
     public static LoadOptions Of(DeltaSnapshot? table, string? dataset = null) => new(
         dataset ?? table?.Dataset ?? "",
@@ -69,6 +69,24 @@ internal sealed partial class LoadOptions
     /// <summary>Whether a file was rejected under other rules than the table's. Rejections before version 1.5 have no revision.</summary>
     public static bool HaveChanged(DeltaSnapshot? table, string? revision) =>
         revision is null ? Of(table).Values.Count > 0 : revision != RevisionOf(table);
+
+    /// <summary>The table property that stores an option.</summary>
+    public static string PropertyOf(string name) => Prefix + name;
+
+    /// <summary>Whether a table can store a value of an option for text, which any program may have written into a footer.</summary>
+    public static bool IsValid(string name, string? value)
+    {
+        if (!s_ofText.Contains(name) || name == "types" || value is not { Length: > 0 and <= MaxValueLength }) return false;
+        try
+        {
+            _ = new LoadOptions("", [new(name, value)]).Complete(TextOptions.None, "");
+            return true;
+        }
+        catch (StorageException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Checks an option, whose value is null if it is reset.</summary>
     /// <exception cref="StorageException">It is not valid.</exception>
@@ -187,7 +205,10 @@ internal sealed partial class LoadOptions
         // The options of an upload or a path are the user's decision on these very files, and only settle what is ambiguous.
         var rules = new FormatRules(
             own.Decimal is null ? Opposite("decimal", "point", "comma") : null,
-            own.DateOrder is null ? Opposite("date_order", "dmy", "mdy") : null);
+            own.DateOrder is null ? Opposite("date_order", "dmy", "mdy") : null)
+        {
+            HasEncoding = own.Encoding is null && stored.Encoding is not null,
+        };
         return new TextOptions(own.Decimal ?? stored.Decimal, own.DateOrder ?? stored.DateOrder)
         {
             Sheet = own.Sheet ?? Values.GetValueOrDefault("sheet"),
@@ -195,14 +216,16 @@ internal sealed partial class LoadOptions
             Encoding = own.Encoding ?? stored.Encoding,
             Separator = own.Separator ?? stored.Separator,
             Header = own.Header ?? stored.Header,
-            Keep = own.Keep | stored.Keep,
+            // The table's policy for lost values then decides on an incomplete file.
+            Keep = own.Keep | stored.Keep | (MissingColumns is null ? KeepOptions.None : KeepOptions.Incomplete),
             Types = [.. own.Types.UnionBy(stored.Types, type => type.Key, StringComparer.OrdinalIgnoreCase)],
             Aliases = ColumnAliases.Combine(stored.Aliases, own.Aliases),
             Currency = own.Currency ?? stored.Currency,
             HasBrackets = own.HasBrackets ?? stored.HasBrackets,
             HasQuotes = own.HasQuotes ?? stored.HasQuotes,
+            HasEscapes = own.HasQuotes is null ? stored.HasEscapes : own.HasEscapes,
             Trailer = own.Trailer ?? stored.Trailer,
-            Rules = rules is (null, null) ? null : rules,
+            Rules = rules is (null, null) { HasEncoding: false } ? null : rules,
         };
 
         string? Opposite(string name, string first, string second) =>

@@ -2,21 +2,6 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>A file that has been read for its table.</summary>
-/// <param name="File">The version that was read.</param>
-/// <param name="Findings">What reading it has shown.</param>
-internal sealed record Delivery(ObjectInfo File, FileFindings Findings)
-{
-    /// <summary>Its name in a <see cref="FileRecord"/>.</summary>
-    public string Name { get; init; } = NameOf(File.Path);
-
-    public string? Hash => Findings.Hash;
-
-    public bool IsParquet => DatasetFolders.IsDataFile(File.Path);
-
-    public static string NameOf(string path) => DatasetUploads.ShownName(DatasetFolders.DataName(path))[(path.IndexOf('/') + 1)..];
-}
-
 /// <summary>Holds the files of every route to their table's <see cref="LoadOptions"/>, and makes their records.</summary>
 /// <param name="dataset">The table's name.</param>
 /// <param name="table">The version before the commit; null for none.</param>
@@ -82,7 +67,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         }
 
         var after = FileRecords.After(earlier, replaced ?? [], records);
-        if (_options.Duplicates == LoadPolicy.Reject) RejectDuplicates(after.IntersectBy(records.Select(one => one.Name), one => one.Name));
+        if (_options.Duplicates == LoadPolicy.Reject)
+            RejectDoubles(after, records.FindAll(one => Uploads.GetValueOrDefault(one.Name)?.Terms?.IsCopy != true));
         return FileRecords.ReplaceAll(table, after);
     }
 
@@ -99,8 +85,14 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     /// <exception cref="IncompatibleColumnsException">It is rejected.</exception>
     public FileRecord Describe(FileRecord record, DatasetFile file, DatasetFile first)
     {
-        var findings = FindingsOf(record.Name, file).Findings;
-        var described = record.With(findings, CheckColumns(record, file, first));
+        var delivery = FindingsOf(record.Name, file);
+        var findings = delivery.Findings;
+        var described = record.With(findings, CheckColumns(record, file, first, delivery.Terms)) with
+        {
+            Source = delivery.Source,
+            Reading = delivery.Reading,
+            MayRepeat = delivery.Terms is { AllowsDuplicates: true },
+        };
         var loss = findings.Defects.FirstOrDefault(defect => defect.Kind is not (ReadDefectKind.Subtotals or ReadDefectKind.TotalRow));
         if (loss is null || _options.For(record.ShownName()).MissingColumns != LoadPolicy.Reject) return described;
         var trailer = $" If its last line is a trailer, name that line's first value: {Statement(record, "trailer", "TEXT")}.";
@@ -134,11 +126,12 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
     {
         var inFooter = UploadFindings.Read(file);
         // In a plain folder, a converted upload looks like a copied blob.
-        if (table is null && inFooter.Hash is not null && RowOrigins.AsUploaded(name) != name) return inFooter;
+        if (table is null && inFooter.Hash is not null && RowOrigins.AsUploaded(name) != name)
+            return Uploads.GetValueOrDefault(name) ?? inFooter;
         return Copies.GetValueOrDefault(name) ?? Uploads.GetValueOrDefault(name) ?? inFooter;
     }
 
-    private FileDefect? CheckColumns(FileRecord record, DatasetFile file, DatasetFile first)
+    private FileDefect? CheckColumns(FileRecord record, DatasetFile file, DatasetFile first, UploadTerms? terms)
     {
         var expected = TakesSchema ? first.Footer.Columns.Select(column => new ColumnDefinition(column.Name, column.Type)).ToList()
             : [.. table!.Columns.Select(ColumnDefinition.Of)];
@@ -153,16 +146,28 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
                 + $"or to add columns, run {LoadOptions.Statement(dataset, "new_columns", "allow")}.");
         }
 
-        if (record.Rows == 0 || (policy is null && HasOptionalColumns(record))) return null;
+        if (record.Rows == 0) return null;
         var remedy = $"run {Statement(record, "missing_columns", "warn")}.";
-        if (added.Count > 0 && absent.Count > 0 && policy is null)
+        var (lacked, gained) = (absent.ConvertAll(column => column.Name), added);
+        var areOptional = policy is null && HasOptionalColumns(record);
+        if (areOptional && (terms is { IsCopy: true } || lacked.Count == 0 || gained.Count == 0)) return null;
+        if (areOptional)
         {
-            throw Rejected(record, "seems to have a renamed or missing header: "
-                + $"it lacks {ReadReport.Names([.. absent.Select(column => column.Name)])} "
-                + $"and has {ReadReport.Names(added)}.{aliases} Correct the header. To load it as it is, {remedy}"
-                + (table is null && !Copies.ContainsKey(record.Name) ? " For that, create the table first: upload the other files." : ""));
+            // Only a field that every record has had can be missed.
+            var earlier = TakesSchema ? [DeltaStatistics.Write(first.Footer)] : table!.Files.Values.Select(one => one.Stats);
+            (lacked, gained) = (WithoutNulls(lacked, earlier), WithoutNulls(gained, [DeltaStatistics.Write(file.Footer)]));
         }
 
+        if (gained.Count > 0 && lacked.Count > 0 && policy is null)
+        {
+            var asItIs = terms is { IsCopy: true } ? "To combine different columns, query each file, and use UNION ALL BY NAME."
+                : $"To load it as it is, {remedy}"
+                    + (table is null && !Copies.ContainsKey(record.Name) ? " For that, create the table first: upload the other files." : "");
+            throw Rejected(record, $"seems to have a renamed or missing header: it lacks {ReadReport.Names(lacked)} "
+                + $"and has {ReadReport.Names(gained)}.{(terms is { IsCopy: true } ? "" : aliases)} Correct the header. {asItIs}");
+        }
+
+        if (areOptional) return null;
         var missing = absent.Where(column => column.Default is null).Select(column => column.Name).ToList();
         if (missing.Count == 0 || policy == LoadPolicy.Allow) return null;
         return policy == LoadPolicy.Reject
@@ -170,15 +175,38 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
             : FileDefect.OfMissingColumns(record, missing);
     }
 
-    private void RejectDuplicates(IEnumerable<FileRecord> added)
+    // Those of some columns that have a value in every row of some files, as far as the files' statistics show.
+    private static List<string> WithoutNulls(List<string> names, IEnumerable<string?> statistics)
     {
-        foreach (var file in added)
+        var columns = names.ConvertAll(name => new ColumnSchema(name, "BLOB"));
+        var files = statistics.Select(one => DeltaStatistics.Read(one, columns)).ToList();
+        return files.Count == 0 ? [] : names.FindAll(name => files.TrueForAll(file => file?.Columns[name].NullCount == 0));
+    }
+
+    // Of two versions, the flag may be on the one that the table has.
+    private void RejectDoubles(List<FileRecord> ledger, List<FileRecord> added)
+    {
+        var names = added.Where(file => !file.MayRepeat).Select(file => file.ShownName()).ToHashSet();
+        var doubles = (
+            from one in ledger
+            from flag in one.Defects ?? []
+            where flag.Kind is FileDefectKind.Duplicate or FileDefectKind.OtherVersion
+            where names.Contains(one.ShownName()) || (flag.Kind == FileDefectKind.OtherVersion && names.Contains(flag.Subject))
+            select names.Contains(one.ShownName()) ? (File: one, Flag: flag)
+                : (File: added.First(file => file.ShownName() == flag.Subject), Flag: flag with { Subject = one.ShownName() })).ToList();
+        if (doubles is not [var (first, (kind, other)), .. var rest]) return;
+        var allow = $"run {LoadOptions.Statement(dataset, "duplicates", "allow")}";
+        if (Uploads.ContainsKey(first.Name)) allow = "use --allow-duplicates" + (table is null ? "" : $", or for all files {allow}");
+        var likewise = rest.Count == 0 ? "" : $" So it is with {FileNames.Some(rest.ConvertAll(one => one.File.ShownName()))}.";
+        var remove = $"remove '{other}' with 'pipeline datasets delete {dataset} --file', and deliver this one again";
+        throw Rejected(first, (kind, first) switch
         {
-            if (file.Find(FileDefectKind.Duplicate) is not { } same) continue;
-            if (file is { Members.Count: > 1, Bytes: 0 }) throw Rejected(file, $"is rejected. {same.Explain(dataset, file)}");
-            throw Rejected(file, $"has the same content as '{same.Subject}'. Delete it, "
-                + $"or run {LoadOptions.Statement(dataset, "duplicates", "allow")}.");
-        }
+            (FileDefectKind.OtherVersion, _) => $"and '{other}' seem to be two versions of one file.{likewise} "
+                + $"If it is outdated, delete it. Otherwise {remove}. If both count, {allow}.",
+            (_, { Members.Count: > 1 }) => $"contains the same content as '{other}'.{likewise} "
+                + $"Its other files may be new, so deliver it without that one, or {remove}.",
+            _ => $"has the same content as '{other}'.{likewise} Delete it. To count its rows again, {allow}.",
+        });
     }
 
     private IncompatibleColumnsException CannotReplace(FileRecord file) => Rejected(

@@ -26,10 +26,10 @@ internal static class UploadFindings
 
     /// <summary>The deliveries of several files, by name. Uploaded Parquet files are hashed now, as copied blobs are.</summary>
     public static async Task<Dictionary<string, Delivery>> ReadAllAsync(
-        DatasetCatalog catalog, IReadOnlyList<DatasetFile> files, CancellationToken ct)
+        DatasetCatalog catalog, IReadOnlyList<DatasetFile> files, CancellationToken ct, UploadTerms? terms = null)
     {
         var uploads = await Concurrent.SelectAsync([.. files.Select(Read).DistinctBy(upload => upload.Name)], WithHashAsync, ct);
-        return uploads.ToDictionary(upload => upload.Name);
+        return uploads.ToDictionary(upload => upload.Name, upload => upload with { Terms = terms ?? UploadTerms.None });
 
         async Task<Delivery> WithHashAsync(Delivery upload)
         {
@@ -37,7 +37,7 @@ internal static class UploadFindings
             var isConverted = RowOrigins.AsUploaded(upload.Name) != upload.Name || ContentHash.IsKeyed(upload.Hash);
             if (isOfAProgram || isConverted) return upload;
             var hash = await ContentHash.OfParquetAsync(catalog.Store, catalog.Footers, upload.File, ct);
-            return upload with { Findings = upload.Findings with { Hash = hash } };
+            return upload with { Findings = upload.Findings with { Hash = hash }, IsKnownByFooter = !ContentHash.IsExact(upload.File) };
         }
     }
 
@@ -45,7 +45,8 @@ internal static class UploadFindings
     public static Task WriteAsync(FileFindings found, string parquet, CancellationToken ct)
     {
         List<(string, string)> entries = found.Hash is null ? [] : [(HashKey, found.Hash)];
-        if (found.Defects.Count + found.Changes.Count > 0 || found is not { TextHash: null, LooseHash: null, Members: null, Layout: null })
+        if (found.Defects.Count + found.Changes.Count > 0
+            || found is not { TextHash: null, LooseHash: null, Members: null, Layout: null, Options: null, Part: null, Chosen: null })
             entries.Add((FindingsKey, JsonSerializer.Serialize(found with { Hash = null, Warnings = [] }, StoredJson.Options)));
         return FooterMetadata.AddAsync(parquet, entries, ct);
     }

@@ -45,6 +45,16 @@ internal static class UploadOrigin
         return name => names.Contains(name) || merged.Exists(file => MayHaveNames(file, name, name));
     }
 
+    /// <summary>Those of some uploads of which a table has rows.</summary>
+    public static async Task<HashSet<string>> FindLoadedAsync(
+        IObjectStore store, DeltaSnapshot table, IReadOnlySet<string> names, CancellationToken ct)
+    {
+        var (min, max) = (names.Min(StringComparer.Ordinal), names.Max(StringComparer.Ordinal));
+        var files = table.Files.Values.Where(file => HasParts(file) ? MayHaveNames(file, min, max) : names.Contains(NameOf(file) ?? ""));
+        var parts = await Concurrent.SelectAsync([.. files], file => PartsAsync(store, table.Dataset, file, ct), ct);
+        return [.. parts.SelectMany(some => some).Select(part => part.Name).OfType<string>().Where(names.Contains)];
+    }
+
     /// <summary>The tags of a converted copy: they retain the size of the upload.</summary>
     public static IReadOnlyDictionary<string, string?> TagsOfCopy(DeltaAdd source) =>
         new Dictionary<string, string?> { [UploadedBytes] = BytesOf(source).ToString(CultureInfo.InvariantCulture) };

@@ -28,6 +28,15 @@ internal sealed record FileFindings(string? Hash)
     /// <inheritdoc cref="FileRecord.Members"/>
     public IReadOnlyList<ZipMember>? Members { get; init; }
 
+    /// <summary>A hash of the options of an upload that its <see cref="Layout"/> does not show; null for none.</summary>
+    public string? Options { get; init; }
+
+    /// <summary>A hash of the sheet or the variable that an upload has chosen; null for none.</summary>
+    public string? Part { get; init; }
+
+    /// <summary>What the user has said about how an upload is written, by the names of the load options; null for nothing.</summary>
+    public IReadOnlyDictionary<string, string>? Chosen { get; init; }
+
     /// <summary>These findings with those of the file's reader.</summary>
     public FileFindings With(ReadReport report) => this with
     {

@@ -90,6 +90,9 @@ internal sealed record ReadContext(TextOptions Options, KnownColumns Known)
     /// <summary>Whether the file is a workbook, whose strings people have typed or pasted like the fields of a CSV file.</summary>
     public bool IsWorkbook { get; init; }
 
+    /// <summary>The file's name; empty if it is not known.</summary>
+    public string Name { get; init; } = "";
+
     /// <summary>The positions of the columns in which a workbook has durations.</summary>
     public IReadOnlyCollection<int> DurationColumns { get; init; } = [];
 }

@@ -21,7 +21,7 @@ internal enum ReadDefectKind
     /// <summary>Only in files that version 1.6 or earlier has loaded. Readers now reject subtotals.</summary>
     Subtotals,
 
-    /// <summary>The last row has no label, date or key, and has the sum of a column.</summary>
+    /// <summary>Likewise, for a last row that has no label, date or key, and has the sum of a column.</summary>
     TotalRow,
 }
 

@@ -93,7 +93,7 @@ internal sealed class ReadReport
         foreach (var choice in other._layout) Add(choice);
         foreach (var (kind, lost) in other._defects) _defects[kind] = _defects.GetValueOrDefault(kind) + lost;
         foreach (var (change, column, count) in other.ChangedCells) Count(change, column, count);
-        if (member is not null && other._defects.Count > 0) Add($"{member} is incomplete or has a total.");
+        if (member is not null && other._defects.Count > 0) Add($"{member} is incomplete.");
     }
 
     /// <summary>Counts changed cells.</summary>

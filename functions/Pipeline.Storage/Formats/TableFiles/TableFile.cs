@@ -104,7 +104,7 @@ internal static class TableFile
 
         return HasExtension(name, [DatasetFolders.Extension])
             ? (await CastAsync(file, name, context, folder, ct), new TableFacts("Parquet"))
-            : await TextTable.ConvertAsync(file, context, folder, ct);
+            : await TextTable.ConvertAsync(file, context with { Name = name }, folder, ct);
     }
 
     // A file that has types keeps them, except where the options say otherwise. The commit checks it against the table's.

@@ -9,6 +9,9 @@ internal sealed record UploadOptions(TextOptions Text, bool Waits = false, Actio
     /// <summary>The upload that the file belongs to, 12 hexadecimal digits; null if the client gave none.</summary>
     public string? Id { get; init; }
 
+    /// <summary>What the sender says of the file, for a commit that does not wait for the upload's completion.</summary>
+    public UploadTerms Terms { get; init; } = UploadTerms.None;
+
     /// <summary>Receives the names of the file's columns.</summary>
     public Action<IReadOnlyList<string>>? OnColumns { get; init; }
 

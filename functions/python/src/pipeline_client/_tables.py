@@ -53,7 +53,8 @@ def upload(jobs: Jobs, rows: pa.Table, table: str, mode: Mode) -> int:
 
     connection = jobs.connection
     upload_id = secrets.token_hex(6)
-    options = {"upload": upload_id, "replace": int(mode == "replace")}
+    # Rows are written as INSERT writes them, so equal ones count again.
+    options = {"upload": upload_id, "replace": int(mode == "replace"), "allowDuplicates": 1}
     file_rows = max(1, rows.num_rows * FILE_BYTES // max(FILE_BYTES, rows.nbytes))
     try:
         for first in range(0, max(1, rows.num_rows), file_rows):

@@ -42,11 +42,11 @@ public sealed class IncrementalTests : IDisposable
         await RunAsync();
         await UploadAsync("c", 99);
         await _t.CompactAsync();
-        await UploadAsync("a", 4);
+        await UploadAsync("a", 1);
         await UploadAsync("c", 5, 6);
         await Bed.SqlAsync("delete from t where id in (2, 5)");
 
-        Assert.Equal("4,a.csv 6,c.csv", await RunAsync());
+        Assert.Equal("6,c.csv", await RunAsync());
         await Bed.Get<TableEraser>().EraseAsync("t", new DataSubject([new("id", "3")]), default);
         await UploadAsync("d", 7);
         Assert.Equal("7,d.csv", await RunAsync());

@@ -130,14 +130,15 @@ public sealed class DailyUploadTests : IDisposable
     public async Task Put_WithoutComplete_IsVisibleAtOnceBeforeAndAfterTheFolderBecomesATable()
     {
         await _t.PutAsync("a.csv", "id,v\n1,A7\n");
-        await _t.PutAsync("b.csv", "id,v\n2,1.10\n");
         await Assert.ThrowsAsync<SchemaMismatchException>(() => _t.PutAsync("bad.parquet", "select 3 as id, DATE '2026-12-01' as v"));
+        await Assert.ThrowsAsync<IncompatibleColumnsException>(() => _t.PutAsync("copy.csv", "id,v\n1,A7\n"));
+        await _t.PutAsync("b.csv", "id,v\n2,1.10\n");
         Assert.Equal("1.10 A7", await _t.ReadAsync("v"));
 
         await _t.LoadCopiesAsync();
         await _t.PutAsync("a.csv", "id,v\n1,B9\n");
 
-        Assert.Equal(("1.10 B9", 1), (await _t.ReadAsync("v"), (await _t.TableAsync()).Version));
+        Assert.Equal(("1.10 B9", 2), (await _t.ReadAsync("v"), (await _t.TableAsync()).Version));
     }
 
     [Theory]

@@ -106,7 +106,7 @@ public sealed class DatasetPseudonymsTests : IDisposable
         var before = await _bed.OfAsync(Anna);
 
         await _bed.Get<PseudonymKeys>().ChangeAsync(ring => { ring.Rotate(); return 0; }, default);
-        await _bed.UploadAsync("people", "b.csv", $"email\n{Anna}\n");
+        await _bed.UploadAsync("people", "b.csv", $"email\n\"{Anna}\"\n");
         Assert.Equal(2, (await _bed.RowsAsync("people", "email")).Distinct().Count());
         await _bed.Get<PseudonymRewriter>().RewriteAsync("people", TimeSpan.MaxValue, default);
 

@@ -83,16 +83,21 @@ public sealed class WorkbookTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Convert_AFormula_IsReportedUnlessItsResultIsSaved(bool isSaved)
+    public async Task Convert_AFormula_IsRejectedUnlessItsResultIsSaved(bool isSaved)
     {
         using var book = new XLWorkbook();
         Fill(book);
         book.Worksheet(1).Cell("F6").FormulaA1 = "F5*2";
         book.SaveAs(_folder.File("a.xlsx"), validate: false, evaluateFormulae: isSaved);
 
-        var (_, facts) = await TableFile.ConvertAsync(_folder.File("a.xlsx"), "a.xlsx", TextOptions.None, _folder, default);
+        var error = await Record.ExceptionAsync(() => ConvertAsync(TextOptions.None));
+        var (_, facts) = await ConvertAsync(new TextOptions { Keep = KeepOptions.Incomplete });
 
+        Assert.Equal(!isSaved, error is DamagedFileException);
         Assert.Equal(!isSaved, facts.Hint!.Contains("1 formula without a saved result", StringComparison.Ordinal));
+
+        Task<(string, TableFacts)> ConvertAsync(TextOptions options) =>
+            TableFile.ConvertAsync(_folder.File("a.xlsx"), "a.xlsx", options, _folder, default);
     }
 
     private static void Fill(XLWorkbook book)

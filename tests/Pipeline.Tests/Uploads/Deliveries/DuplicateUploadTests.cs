@@ -6,7 +6,7 @@ using Pipeline.Tests.InProcess;
 
 namespace Pipeline.Tests.Uploads.Deliveries;
 
-/// <summary>Equal content under a second name is flagged, however it is uploaded.</summary>
+/// <summary>Equal content under a second name is not loaded, however it is uploaded.</summary>
 [Trait("Tier", "Full")]
 public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
@@ -19,19 +19,22 @@ public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<S
     [InlineData("parquet", "direct")]
     [InlineData("parquet", "held")]
     [InlineData("parquet", "parts")]
-    public async Task Upload_UnderASecondName_IsFlaggedOrRejected(string format, string route)
+    public async Task Upload_UnderASecondName_IsRejected_OrFlaggedIfTheTableSaysSo(string format, string route)
     {
         var table = $"{format}_{route}";
         var folder = new DeliveryFolder(shared.Cluster, table);
         var content = await ContentAsync(format);
         Assert.IsType<Reply.Done>(await UploadAsync(table, $"a.{format}", content, route));
 
+        await UploadAsync(table, $"b.{format}", content, route);
+        Assert.Equal("1:10", await _session.RunAsync($"from {table}"));
+        await _session.RunAsync($"alter table {table} set (duplicates = 'warn')");
         Assert.IsType<Reply.Done>(await UploadAsync(table, $"b.{format}", content, route));
 
         shared.Cluster.Clock.Advance(TableHealth.CachedFor);
         Assert.Equal($"a.{format}:loaded b.{format}:flagged", await folder.StatesAsync());
         Assert.Contains("same content", Assert.Single((await folder.QueryAsync($"from {table}")).Warnings!), StringComparison.Ordinal);
-        await _session.RunAsync($"alter table {table} set (duplicates = 'reject')");
+        await _session.RunAsync($"alter table {table} reset (duplicates)");
         Assert.IsType<Reply.Failed>(await UploadAsync(table, $"c.{format}", content, "held"));
         Assert.Equal("1:10 1:10", await _session.RunAsync($"from {table}"));
     }
@@ -47,6 +50,7 @@ public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<S
         var table = $"keyed_{format}_{route}";
         var (folder, content) = (new DeliveryFolder(shared.Cluster, table), await ContentAsync(format));
         await DeliverAsync("a");
+        await _session.RunAsync($"alter table {table} set (duplicates = 'warn')");
         await PseudonymiseAsync(table, "shop");
         await DeliverAsync("b");
         await shared.Cluster.AnyHost().Get<PseudonymKeys>().ChangeAsync(Rotate, default);
@@ -86,7 +90,7 @@ public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<S
         var inbox = Directory.CreateDirectory(Path.Combine(shared.Cluster.Lake, "visits")).FullName;
         await File.WriteAllTextAsync(Path.Combine(inbox, "lovelace.csv"), "who,n\nada,1\n");
         await File.WriteAllTextAsync(Path.Combine(inbox, "hopper.csv"), "who,n\ngrace,2\n");
-        await _session.RunAsync("create table visits (who varchar, n int) with (duplicates = 'reject')");
+        await _session.RunAsync("create table visits (who varchar, n int)");
         await PseudonymiseAsync("visits", "who");
         await _session.RunAsync(Load);
         var folder = new DeliveryFolder(shared.Cluster, "visits");
@@ -95,14 +99,14 @@ public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<S
         File.Move(Path.Combine(inbox, "lovelace.csv"), Path.Combine(inbox, "lovelace-old.csv"));
         Assert.Contains("equal others", Assert.IsType<Reply.Failed>(await _session.TryAsync(Load)).Message, StringComparison.Ordinal);
         Assert.Equal("3", await _session.RunAsync("select sum(n)::int from visits"));
-        await _session.RunAsync("alter table visits reset (duplicates)", Load);
+        await _session.RunAsync("alter table visits set (duplicates = 'warn')", Load);
 
         Assert.Contains("same content", Assert.Single((await folder.QueryAsync("from visits")).Warnings!), StringComparison.Ordinal);
         await AssertLogLacksAsync("visits", "lovelace");
     }
 
     [Fact]
-    public async Task SparkJob_MayWriteEqualFiles_AndOverwriteThem_ButIsFlaggedIfItAppendsThemAgain()
+    public async Task SparkJob_MayWriteEqualFiles_AndOverwriteThem_ButIsListedIfItAppendsThemAgain()
     {
         var (folder, content) = (new DeliveryFolder(shared.Cluster, "spark"), await ContentAsync("parquet"));
         await RunSparkAsync();
@@ -117,7 +121,8 @@ public sealed class DuplicateUploadTests(SharedCluster shared) : IClassFixture<S
 
         await RunSparkAsync();
 
-        Assert.Contains("same content", Assert.Single((await folder.QueryAsync("from spark")).Warnings!), StringComparison.Ordinal);
+        Assert.Equal("2", await _session.RunAsync("select count(*) from spark"));
+        Assert.Equal(2, (await folder.DescribeAsync()).UnloadedCount);
 
         static bool IsInPartition(string path) => path.StartsWith("spark/day=1/", StringComparison.Ordinal);
 

@@ -32,7 +32,7 @@ public sealed class ExternalDeliveryTests(SharedCluster shared) : IClassFixture<
     }
 
     [Theory]
-    [InlineData("short_row", "shop,n\n2,20\n2", "truncated")]
+    [InlineData("short_row", "shop,n\n2,20\n2\n", "truncated")]
     [InlineData("short_header", "shop\n2\n", "lacks the values of 'n'.")]
     public async Task DefectiveFile_WithoutLoadOptions_IsFlaggedUntilItIsLoadedAgain(string table, string content, string words)
     {
@@ -53,7 +53,7 @@ public sealed class ExternalDeliveryTests(SharedCluster shared) : IClassFixture<
     [InlineData("moved_text", "a.csv", "archive/first.csv")]
     [InlineData("moved_packed", "a.csv", "archive/a.csv.gz")]
     [InlineData("moved_parquet", "a.parquet", "archive/a.parquet")]
-    public async Task File_WithoutLoadOptions_CountsOnceWhenTouchedOrMoved_AndItsCopyIsFlagged(string table, string name, string archived)
+    public async Task File_WithoutLoadOptions_CountsOnceWhenTouchedOrMoved_AndItsCopyIsNotLoaded(string table, string name, string archived)
     {
         var (folder, load) = (new DeliveryFolder(shared.Cluster, table), $"copy into {table} from 'lake:{table}'");
         using var duck = new DuckDb();
@@ -68,8 +68,13 @@ public sealed class ExternalDeliveryTests(SharedCluster shared) : IClassFixture<
         Assert.Equal($"lake:{table}/{archived}:loaded", await folder.StatesAsync());
 
         Save($"copy/{name}");
-        await _session.RunAsync(load);
-        Assert.Contains("same content", Assert.Single((await folder.QueryAsync($"from {table}")).Warnings!), StringComparison.Ordinal);
+        var reply = await _session.TryAsync(load);
+
+        // A copy of another size shows only at the commit.
+        var result = await folder.QueryAsync($"from {table}");
+        Assert.Single(result.Rows);
+        if (archived.EndsWith(".gz", StringComparison.Ordinal)) Assert.Contains("equal others", $"{reply}", StringComparison.Ordinal);
+        else Assert.Contains("same content", Assert.Single(result.Warnings!), StringComparison.Ordinal);
 
         void Save(string file) => duck.Run($"copy (select 10 n) to '{PathOf(table, file)}'");
     }

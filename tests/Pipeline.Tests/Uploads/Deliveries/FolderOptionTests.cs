@@ -95,7 +95,7 @@ public sealed partial class FolderOptionTests(SharedCluster shared) : IClassFixt
     [InlineData("aliases = 'Betrag=amount'", "Betrag AS amount")]
     [InlineData("currency = '0'", "symbols or letters")]
     [InlineData("trailer = '*'", "the first value of each line")]
-    [InlineData("quoting = 'maybe'", "'on' or 'off'")]
+    [InlineData("quoting = 'maybe'", "'on', 'off', 'doubled' or 'backslash'")]
     public async Task Option_ThatIsNotValid_IsRejected(string option, string expected) =>
         Assert.Contains(expected, $"{await _session.TryAsync($"create table bad (n int) with ({option})")}");
 

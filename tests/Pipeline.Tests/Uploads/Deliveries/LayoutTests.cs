@@ -84,7 +84,7 @@ public sealed class LayoutTests(SharedCluster shared) : IClassFixture<SharedClus
         await folder.DeliverAsync("longer.csv", $"{Sales}\n");
 
         Assert.Equal("a.csv other.csv", await _session.RunAsync(
-            "select file_name from information_schema.files where table_name = 'twins' and state <> 'flagged'"));
+            "select file_name from information_schema.files where table_name = 'twins' and state = 'loaded'"));
     }
 
     [Fact]

@@ -78,7 +78,7 @@ public sealed class LedgerTests(SharedCluster shared) : IClassFixture<SharedClus
     [InlineData("rotated", "today.csv", "archive/2026-03-02.csv", false)]
     [InlineData("undated", "sales.csv", "archive/sales.csv", true)]
     [LongData("renamed", "03-02.csv", "03-02-old.csv", true)]
-    public async Task NewFile_UnderAFormerName_NeverReplacesRowsOnAGuess(string table, string name, string archived, bool isFlagged)
+    public async Task NewFile_UnderAFormerName_NeverReplacesRowsOnAGuess(string table, string name, string archived, bool isListed)
     {
         var folder = await CreateAsync(table);
         await folder.DeliverAsync(name, First);
@@ -88,8 +88,9 @@ public sealed class LedgerTests(SharedCluster shared) : IClassFixture<SharedClus
         await folder.DeliverAsync(name, Corrected);
 
         var result = await folder.QueryAsync($"select sum(amount)::int from {table}");
-        Assert.Equal((190, isFlagged), (result.Rows[0][0].GetInt32(), result.Warnings is not null));
+        Assert.Equal((isListed ? 100 : 190, isListed), (result.Rows[0][0].GetInt32(), result.Warnings is not null));
         await folder.DeleteFileAsync(archived);
+        await folder.DeliverAsync(name, Corrected);
         await AssertHealthyAsync(table, 90);
     }
 

@@ -47,10 +47,10 @@ public sealed class LoadOptionTests(SharedCluster shared) : IClassFixture<Shared
     [Theory]
     [InlineData("cut", "shop,amount\n2,20\n3", "truncated")]
     [InlineData("twice", "shop,amount\n1,10\n", "same content")]
-    public async Task Upload_ThatIsCutOrADuplicate_ShowsInTheHealthUntilItIsCorrected(string table, string content, string words)
+    public async Task Upload_ThatIsCutOrADuplicateAndOnlyWarns_ShowsInTheHealthUntilItIsCorrected(string table, string content, string words)
     {
         var folder = Folder(table);
-        await _session.RunAsync($"create table {table} (shop int, amount int)");
+        await _session.RunAsync($"create table {table} (shop int, amount int) with (missing_columns = 'warn', duplicates = 'warn')");
         await UploadAsync("a.csv", "shop,amount\n1,10\n");
 
         await UploadAsync("b.csv", content);
@@ -133,16 +133,17 @@ public sealed class LoadOptionTests(SharedCluster shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task DoubtfulFiles_AreFlagged_UntilAnOptionAllowsThem()
+    public async Task DoubtfulFiles_AreListedOrFlagged_UntilAnOptionAllowsThem()
     {
         var folder = Folder("doubts");
         await folder.DeliverAsync("a.csv", "shop,amount\n1,10\n");
         await folder.CopyAsync("b.csv", "shop,amount\n1,10\n");
         await folder.DeliverAsync("c.csv", "shop\n3\n");
-        Assert.Equal("a.csv:loaded b.csv:flagged c.csv:flagged", await folder.StatesAsync());
+        Assert.Equal("a.csv:loaded b.csv:not loaded c.csv:flagged", await folder.StatesAsync());
         Assert.Equal("Degraded", (await folder.DescribeAsync()).Health);
 
         await _session.RunAsync("alter table doubts set (duplicates = 'allow', missing_columns = 'allow')");
+        await folder.LoadAsync();
         Assert.Null((await folder.DescribeAsync()).Health);
 
         await _session.RunAsync("alter table doubts reset (duplicates)");

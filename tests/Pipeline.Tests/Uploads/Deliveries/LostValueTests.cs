@@ -15,7 +15,7 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
     public async Task Files_WithLostValues_AreFlaggedWithTheirCounts_OrRejected()
     {
         var folder = new DeliveryFolder(shared.Cluster, "losses");
-        await _session.RunAsync("create table losses (shop int, n int, amount int)");
+        await _session.RunAsync("create table losses (shop int, n int, amount int) with (missing_columns = 'warn')");
         await folder.CopyAsync("north/cut.csv", "shop,n,amount\n1,1,10\n1\n1,3,30\n");
         await folder.CopyAsync("north/error.xlsx", Workbook(cell => cell.Value = XLError.CellReference));
         await folder.CopyAsync("south/formula.xlsx", Workbook(cell => cell.FormulaA1 = "B2*2"));
@@ -37,35 +37,37 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
     }
 
     [Theory]
-    [InlineData("day,shop,amount\n2026-11-03,a,1.50\n2026-11-04,b,2.00\n,,3.50\n", "TotalRow")]
-    [InlineData("shop;day;amount\na;2026-11-03;1,50\na;2026-11-04;2,00\na;;3,50\n\n", "TotalRow")]
-    [InlineData("day,amount\n2026-11-03,100\n,100\n", "TotalRow")]
+    [InlineData("day,shop,amount\n2026-11-03,a,1.50\n2026-11-04,b,2.00\n,,3.50\n", "total")]
+    [InlineData("shop;day;amount\na;2026-11-03;1,50\na;2026-11-04;2,00\na;;3,50\n\n", "total")]
+    [InlineData("day,amount\n2026-11-03,100\n,100\n", "total")]
     [InlineData("day,amount\n2026-11-03,1\n2026-11-04,2\n,4\n", "")]
     [InlineData("day,amount\n,1\n2026-11-04,2\n,3\n", "")]
     [InlineData("id,day\n1,2026-11-03\n2,2026-11-04\n3,\n", "")]
-    [InlineData("day,amount\n2026-11-03,1\n2026-11-04,", "TruncatedRow")]
+    [InlineData("day,amount\n2026-11-03,1\n2026-11-04,", "truncated")]
     [InlineData("day,amount\n2026-11-03,1\n2026-11-04,\n", "")]
     [InlineData("day,note\n2026-11-03,\n2026-11-04,", "")]
     [InlineData("day,amount,\n2026-11-03,1,\n2026-11-04,2,", "")]
-    public async Task LastRow_ThatIsATotalOrCutAtASeparator_IsADefect(string text, string expected) =>
-        Assert.Equal(expected, await DefectsOfAsync(text));
+    public async Task LastRow_ThatIsATotalOrCutAtASeparator_IsRejected(string text, string expected) =>
+        Assert.Equal(expected, await FindFaultAsync(text));
 
     // Only the start and the end of such a file are profiled before DuckDB reads it.
     [Theory]
-    [InlineData(",200000\n", "TotalRow")]
+    [InlineData(",200000\n", "total")]
     [InlineData(",5\n", "")]
-    [InlineData("2026-11-03,", "TruncatedRow")]
+    [InlineData("2026-11-03,", "truncated")]
     public async Task LastRow_OfALargePlainFile_IsCheckedToo(string last, string expected) =>
-        Assert.Equal(expected, await DefectsOfAsync($"day,amount\n{string.Concat(Enumerable.Repeat("2026-11-03,2\n", 100_000))}{last}"));
+        Assert.Equal(expected, await FindFaultAsync($"day,amount\n{string.Concat(Enumerable.Repeat("2026-11-03,2\n", 100_000))}{last}"));
 
     [Fact]
-    public async Task File_WithAnUnlabelledTotal_IsFlagged_UntilItsFolderAllowsThat()
+    public async Task File_WithAnUnlabelledTotal_IsListed_UntilItsFolderKeepsSuchRows()
     {
         var folder = new DeliveryFolder(shared.Cluster, "summed");
+        await _session.RunAsync("create table summed (day date, amount int)");
         await folder.DeliverAsync("north/a.csv", "day,amount\n2026-11-03,1\n2026-11-04,2\n,3\n");
-        Assert.Contains("total of the others", Assert.Single((await folder.QueryAsync("from summed")).Warnings!), StringComparison.Ordinal);
+        Assert.Equal("north/a.csv:not loaded", await folder.StatesAsync());
 
-        await _session.RunAsync("alter table summed set ('north/missing_columns' = 'allow')");
+        await _session.RunAsync("alter table summed set ('north/keep' = 'totals')");
+        await folder.LoadAsync();
 
         Assert.Equal("north/a.csv:loaded", await folder.StatesAsync());
     }
@@ -105,13 +107,13 @@ public sealed class LostValueTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.Null((await folder.DescribeAsync()).Health);
     }
 
-    private static async Task<string> DefectsOfAsync(string text)
+    private static async Task<string> FindFaultAsync(string text)
     {
         using var folder = TaskFolder.Create();
-        var (file, report) = (folder.File("a.csv"), new ReadReport());
+        var file = folder.File("a.csv");
         await File.WriteAllTextAsync(file, text);
-        await TableFile.ConvertAsync(file, "a.csv", TextOptions.None, folder, default, report: report);
-        return string.Join(' ', report.Defects.Select(defect => defect.Kind));
+        var error = await Record.ExceptionAsync(() => TableFile.ConvertAsync(file, "a.csv", TextOptions.None, folder, default));
+        return error is null ? "" : ((string[])["truncated", "total"]).First(error.Message.Contains);
     }
 
     // The cells of all sheets of a table's workbook.

@@ -8,6 +8,7 @@ namespace Pipeline.Tests.Uploads.Deliveries;
 [Trait("Tier", "Full")]
 public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
+    private const string OfMonth = "last_day(day) = last_day($day)";
     private const string Header = "day,amount\n";
 
     private readonly TestCluster _cluster = shared.Cluster;
@@ -87,10 +88,11 @@ public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<Shar
         await folder.DeliverAsync("11-03.csv", $"{Header}2026-11-03,100\n");
         await ReportAsync("voided", "2026-11-01");
         await folder.DeliverAsync("11-03.csv", $"{Header}2026-12-03,100\n");
-        await ReportAsync("voided", "2026-11-01");
-        Assert.Contains("delete the rows", await WarningAsync("voided_report"), StringComparison.Ordinal);
+        var rejected = Assert.IsType<Reply.Failed>(await TryReportAsync("voided", "2026-11-01"));
 
-        await _session.RunAsync("delete from voided_report where month_end = '2026-11-30'");
+        await _session.RunAsync(rejected.Message[rejected.Message.IndexOf("DELETE", StringComparison.Ordinal)..].Split(',')[0]);
+        await ReportAsync("voided", "2026-11-01");
+        Assert.Equal("", await _session.RunAsync("from voided_report"));
         Assert.Null(await WarningAsync("voided_report"));
 
         await folder.DeliverAsync("11-04.csv", $"{Header}2026-11-04,50\n");
@@ -267,11 +269,13 @@ public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<Shar
         return (await new DeliveryFolder(_cluster, table).QueryAsync($"from {table}")).Warnings?.Single();
     }
 
-    private async Task ReportAsync(string table, string day, string filter = "last_day(day) = last_day($day)") =>
-        Assert.Equal(new Reply.Done(), await _session.SendAsync(HttpMethod.Post, "jobs", $$"""
+    private async Task ReportAsync(string table, string day, string filter = OfMonth) =>
+        Assert.Equal(new Reply.Done(), await TryReportAsync(table, day, filter));
+
+    private Task<Reply> TryReportAsync(string table, string day, string filter = OfMonth) => _session.SendAsync(HttpMethod.Post, "jobs", $$"""
         { "kind": "batch", "name": "report", "parameters": { "day": "{{day}}" },
           "query": ["select last_day(day) as month_end, sum(amount) as total from {{table}}",
                     "where {{filter}} group by all"],
           "output": { "dataset": "{{table}}_report", "partitionBy": ["month_end"], "mode": "replace-partitions" } }
-        """));
+        """);
 }

@@ -2,7 +2,7 @@ using Pipeline.Tests.InProcess;
 
 namespace Pipeline.Tests.Uploads.Deliveries;
 
-/// <summary>If an outdated version of a file counts beside its correction, the table says so, however each of them is packed.</summary>
+/// <summary>An outdated version of a file never counts beside its correction, however each of them is packed.</summary>
 [Trait("Tier", "Full")]
 public sealed class TwoVersionsTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
@@ -14,10 +14,10 @@ public sealed class TwoVersionsTests(SharedCluster shared) : IClassFixture<Share
     private readonly ClusterSession _session = new(shared.Cluster);
 
     [Theory]
-    [InlineData("copied", "copy.csv")]
-    [InlineData("gzipped", $"{Day}.gz")]
-    [InlineData("alone_in_zip", "week.zip")]
-    public async Task OutdatedFile_BesideItsCorrection_IsFlagged_UntilItIsRemoved(string table, string outdated)
+    [InlineData("copied", "copy.csv", 35)]
+    [InlineData("gzipped", $"{Day}.gz", 30)]
+    [InlineData("alone_in_zip", "week.zip", 30)]
+    public async Task OneOfTwoVersions_IsListed_UntilTheOutdatedOneIsRemoved(string table, string outdated, int total)
     {
         var folder = await CreateAsync(table);
         if (outdated.EndsWith(".csv", StringComparison.Ordinal)) await folder.DeliverAsync(Day, First);
@@ -31,13 +31,14 @@ public sealed class TwoVersionsTests(SharedCluster shared) : IClassFixture<Share
 
         await folder.DeliverAsync(Day, Corrected);
 
-        Assert.Matches("^65 .*two versions of one file", await TotalAsync(table));
+        Assert.StartsWith($"{total} Rows may be missing", await TotalAsync(table), StringComparison.Ordinal);
         await folder.DeleteFileAsync(outdated);
+        await folder.DeliverAsync(Day, Corrected);
         Assert.Equal("35", await TotalAsync(table));
     }
 
     [Fact]
-    public async Task OutdatedFile_ThatComesAgainInAZip_IsFlagged()
+    public async Task OutdatedFile_ThatComesAgainInAZip_IsListed()
     {
         var folder = await CreateAsync("resent");
         await folder.DeliverAsync("sales.csv", First);
@@ -46,7 +47,8 @@ public sealed class TwoVersionsTests(SharedCluster shared) : IClassFixture<Share
         await folder.CopyAsync("again.zip", DeliveryFolder.Zip(Other, First));
         await folder.LoadAsync();
 
-        Assert.Matches("^1065 .*two versions of one file", await TotalAsync("resent"));
+        Assert.StartsWith("35 Rows may be missing", await TotalAsync("resent"), StringComparison.Ordinal);
+        Assert.Contains("two versions of one file", Assert.Single((await folder.DescribeAsync()).Unloaded!).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -68,9 +70,11 @@ public sealed class TwoVersionsTests(SharedCluster shared) : IClassFixture<Share
         await folder.DeliverAsync(Day, First);
         await folder.CopyAsync("week.zip", DeliveryFolder.Zip(First, Other));
         await folder.LoadAsync();
-        Assert.Matches($"^1060 .*remove '{Day}' with its rows", await TotalAsync("partly"));
+        Assert.Matches($"remove '{Day}' .* deliver this one again", Assert.Single((await folder.DescribeAsync()).Unloaded!).Reason);
 
         await folder.DeleteFileAsync(Day);
+        await folder.CopyAsync("week.zip", DeliveryFolder.Zip(First, Other));
+        await folder.LoadAsync();
 
         Assert.Equal("1030", await TotalAsync("partly"));
     }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Pipeline.Storage;
 
@@ -16,7 +17,7 @@ internal enum QuoteEscape
 }
 
 /// <summary>Detects and reads CSV in which a backslash escapes quotes.</summary>
-internal static class BackslashEscapes
+internal static partial class BackslashEscapes
 {
     private enum State
     {
@@ -28,17 +29,33 @@ internal static class BackslashEscapes
     }
 
     /// <summary>Finds the convention that the whole file follows. RFC 4180 wins if it fits: <c>"C:\dir\"</c> is a path.</summary>
-    public static QuoteEscape Detect(string file, Encoding encoding, ReadOnlySpan<char> separators, CancellationToken ct)
+    /// <exception cref="FormatException">The file may be of Spark's, and the conventions give it different values.</exception>
+    public static QuoteEscape Detect(string file, Encoding encoding, ReadContext context, ReadOnlySpan<char> separators, CancellationToken ct)
     {
-        if (!HasCandidate(file, encoding, ct) || Validate(file, encoding, separators, backslash: false, ct).IsValid)
-            return QuoteEscape.Doubled;
-        return Validate(file, encoding, separators, backslash: true, ct) switch
+        if (context.Options.HasQuotes == false) return QuoteEscape.Doubled;
+        if (context.Options.HasEscapes is { } hasEscapes) return hasEscapes ? QuoteEscape.Backslash : QuoteEscape.Doubled;
+        if (Contains(file, encoding, "\\\"", ct) && !Validate(file, encoding, separators, backslash: false, ct).IsValid)
         {
-            (_, HasEscapedQuote: false) => QuoteEscape.Doubled,
-            (IsValid: true, _) => QuoteEscape.Backslash,
-            _ => QuoteEscape.Inconsistent,
-        };
+            return Validate(file, encoding, separators, backslash: true, ct) switch
+            {
+                { HasEscapedQuote: false } => QuoteEscape.Doubled,
+                { IsValid: true } => QuoteEscape.Backslash,
+                _ => QuoteEscape.Inconsistent,
+            };
+        }
+
+        if (AreLikely(context) && Contains(file, encoding, @"\\", ct)
+            && Validate(file, encoding, separators, backslash: true, ct) is { IsValid: true, HasEscapedBackslash: true })
+        {
+            throw new FormatException(@"A quoted value has \\, which Spark writes for one backslash and other writers for two. "
+                + "If Spark has written the file with its default escape, use --quoting backslash. Otherwise use --quoting doubled.");
+        }
+
+        return QuoteEscape.Doubled;
     }
+
+    /// <summary>Whether a file is named as Spark names its parts, of which only some may have a quote that shows the convention.</summary>
+    public static bool AreLikely(ReadContext context) => context.Options.HasEscapes is null && PartName().IsMatch(context.Name);
 
     /// <summary>Reports a convention other than RFC 4180.</summary>
     public static void Report(QuoteEscape escape, ReadReport report)
@@ -55,7 +72,7 @@ internal static class BackslashEscapes
     /// <summary>Translates to RFC 4180 while reading. The result owns <paramref name="text"/>.</summary>
     public static TextReader Translate(TextReader text) => new Translator(text);
 
-    private static bool HasCandidate(string file, Encoding encoding, CancellationToken ct)
+    private static bool Contains(string file, Encoding encoding, string pair, CancellationToken ct)
     {
         using var text = TextEncodings.Read(file, encoding);
         // The first character is the last one of the previous block.
@@ -63,24 +80,26 @@ internal static class BackslashEscapes
         for (int read; (read = text.Read(buffer.AsSpan(1))) > 0; buffer[0] = buffer[read])
         {
             ct.ThrowIfCancellationRequested();
-            if (buffer.AsSpan(0, read + 1).IndexOf("\\\"") >= 0) return true;
+            if (buffer.AsSpan(0, read + 1).IndexOf(pair) >= 0) return true;
         }
 
         return false;
     }
 
     // Valid means that every quote opens a field, closes one or is escaped.
-    private static (bool IsValid, bool HasEscapedQuote) Validate(
+    private static (bool IsValid, bool HasEscapedQuote, bool HasEscapedBackslash) Validate(
         string file, Encoding encoding, ReadOnlySpan<char> separators, bool backslash, CancellationToken ct)
     {
         using var text = TextEncodings.Read(file, encoding);
-        var (buffer, state, isValid, hasEscapedQuote) = (new char[1 << 15], State.FieldStart, true, false);
+        var (buffer, state, isValid) = (new char[1 << 15], State.FieldStart, true);
+        var (hasEscapedQuote, hasEscapedBackslash) = (false, false);
         for (int read; (read = text.Read(buffer)) > 0;)
         {
             ct.ThrowIfCancellationRequested();
             foreach (var next in buffer.AsSpan(0, read))
             {
                 hasEscapedQuote |= state == State.Escaped && next == '"';
+                hasEscapedBackslash |= state == State.Escaped && next == '\\';
                 (state, var isAllowed) = (state, next) switch
                 {
                     (State.Quoted, '"') => (State.Closed, true),
@@ -95,8 +114,11 @@ internal static class BackslashEscapes
             }
         }
 
-        return (isValid && state is not (State.Quoted or State.Escaped), hasEscapedQuote);
+        return (isValid && state is not (State.Quoted or State.Escaped), hasEscapedQuote, hasEscapedBackslash);
     }
+
+    [GeneratedRegex("(?:^|/)part-[0-9]{5}[^/]*$")]
+    private static partial Regex PartName();
 
     // Other sequences, such as \n, stay as they are: writers disagree on what they mean.
     private sealed class Translator(TextReader text) : TextReader

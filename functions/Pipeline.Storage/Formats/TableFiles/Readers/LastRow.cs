@@ -3,15 +3,15 @@ namespace Pipeline.Storage;
 /// <summary>Finds a total or a cut in a text file's last row. Both leave an empty cell in a column without any other.</summary>
 internal static class LastRow
 {
-    /// <summary>The defect that a row has if it is the last one; null for none.</summary>
+    /// <summary>Whether a row is a total without a label, if it is the last one.</summary>
     /// <param name="row">The row.</param>
     /// <param name="above">What the rows above it have.</param>
     /// <param name="knowsSums">Whether those are all the rows. Otherwise any number may be a sum.</param>
-    public static ReadDefect? FindDefect(TextCells row, List<TextColumn> above, bool knowsSums)
-    {
-        if (LacksKey(row, above) && (!knowsSums || HasSum(row, above))) return new ReadDefect(ReadDefectKind.TotalRow);
-        return row.EndsAtSeparator && !above[row.Count - 1].HasGaps ? new ReadDefect(ReadDefectKind.TruncatedRow, LostValues: 1) : null;
-    }
+    public static bool IsTotal(TextCells row, List<TextColumn> above, bool knowsSums) =>
+        LacksKey(row, above) && (!knowsSums || HasSum(row, above));
+
+    /// <summary>Whether the text is cut off before the last value of a row.</summary>
+    public static bool LacksLastValue(TextCells row, List<TextColumn> above) => row.EndsAtSeparator && !above[row.Count - 1].HasGaps;
 
     private static bool LacksKey(TextCells row, List<TextColumn> above)
     {

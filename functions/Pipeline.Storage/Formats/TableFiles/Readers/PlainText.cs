@@ -171,7 +171,7 @@ internal static class PlainText
     public static async Task<TextLayout?> GuessAsync(
         Func<long, byte[], Task<int>> read, long size, ReadContext context, CancellationToken ct)
     {
-        if (context.Options is not { Encoding: null, Trailer: null }) return null;
+        if (context.Options is not { Encoding: null, Trailer: null, HasEscapes: not true }) return null;
         var head = new byte[Block];
         var length = await read(0, head);
         if (head.AsSpan(0, length).Contains((byte)0) || !head.AsSpan(0, length).Contains((byte)'\n')) return null;
@@ -189,9 +189,9 @@ internal static class PlainText
             var last = Encoding.UTF8.GetString(rest.Span[(rest.Span.IndexOf((byte)'\n') + 1)..]);
             var withoutHeader = dialect with { FirstLine = 1 };
             if (length == head.Length) TextTable.Profile(new StringReader(last), withoutHeader, seen, report, ct, isTail: true);
-            if (report.Defects.Any(defect => defect.Kind is ReadDefectKind.TotalRow or ReadDefectKind.TruncatedRow)) return null;
+            if (report.Defects.Any(defect => defect.Kind is ReadDefectKind.TruncatedRow)) return null;
             // A total might be the sum of all that is between.
-            if (IsTotal(last, dialect)) return null;
+            if (!dialect.KeepsTotals && IsTotal(last, dialect)) return null;
             var layout = TextTable.Choose(dialect, seen, () => new StringReader(first), context);
             return layout.Columns.Count == dialect.Names.Count && layout.Columns.All(IsPlain) ? layout : null;
         }
@@ -242,7 +242,7 @@ internal static class PlainText
                 while (Row(block[used..], separator, ends, forms, read == 0) is var row && row != 0)
                 {
                     if (offset - block.Length + used >= length) return (rows, offset - block.Length + used);
-                    if (row < 0) return (null, 0);
+                    if (row < 0 || IsDoubtful(block.Slice(used, row), layout.Dialect, isWholeFile: length == long.MaxValue)) return (null, 0);
                     used += row;
                     rows++;
                 }
@@ -252,6 +252,29 @@ internal static class PlainText
             if (read == 0) return left == 0 ? (rows, offset) : (null, 0);
             block[used..].CopyTo(buffer);
         }
+    }
+
+    // What only a reader of all values can decide. A file that is read in parts has more rows than a spreadsheet, so no subtotals.
+    private static bool IsDoubtful(ReadOnlySpan<byte> row, TextDialect dialect, bool isWholeFile) =>
+        (dialect.MayEscapeBackslashes && row.IndexOf(@"\\"u8) >= 0)
+        || (isWholeFile && !dialect.KeepsTotals && MayBeSubtotal(row, (byte)dialect.Separator));
+
+    // A subtotal has a label, and leaves other cells empty.
+    private static bool MayBeSubtotal(ReadOnlySpan<byte> row, byte separator)
+    {
+        const int MaxLabelBytes = 256;
+        if (row[0] != separator && row.IndexOf([separator, separator]) < 0 && !row.TrimEnd("\r\n"u8).EndsWith(separator)) return false;
+        Span<char> label = stackalloc char[MaxLabelBytes];
+        var values = 0;
+        foreach (var range in row.Split(separator))
+        {
+            if (row[range].Trim("\"\r\n"u8) is not [var first, ..] value) continue;
+            var isNumber = char.IsAsciiDigit((char)first) && char.IsAsciiDigit((char)value[^1]);
+            if (!isNumber && Encoding.UTF8.TryGetChars(value, label, out var length) && TextValues.IsSubtotal(label[..length])) return true;
+            if (++values == TotalRows.MaxLabelPosition) break;
+        }
+
+        return false;
     }
 
     // The length of the first row with its end; 0 where it is not all there, and -1 where it is not plain.

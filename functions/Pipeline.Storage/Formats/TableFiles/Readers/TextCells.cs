@@ -33,6 +33,9 @@ internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellRea
     public bool EndsAtSeparator =>
         !_reader.HasLineBreak && !dialect.QuotesStrings && Count > 1 && Count == _namedColumns && _reader[Count - 1].IsEmpty;
 
+    /// <summary>Whether the text ends within the current row, before its last values.</summary>
+    public bool IsCut => !_reader.HasLineBreak && !dialect.QuotesStrings && Count < _namedColumns;
+
     /// <summary>The first value of the current row; empty if the row has none.</summary>
     public ReadOnlySpan<char> FirstValue
     {

@@ -34,6 +34,18 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     /// <summary>Whether spaces alone are a value.</summary>
     public bool KeepsSpaces { get; init; }
 
+    /// <summary>Whether a row that looks like a total is a row.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsTotals { get; init; }
+
+    /// <summary>Whether a last row that is cut off is a row.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsCutRow { get; init; }
+
+    /// <summary>Whether two backslashes in a quoted value may stand for one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayEscapeBackslashes { get; init; }
+
     /// <summary>The option that names the <see cref="TrailerLines"/>; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Trailer { get; init; }
@@ -43,8 +55,8 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     public static TextDialect Read(string file, Encoding encoding, ReadContext context, CancellationToken ct)
     {
         var separators = context.Options.Separator is { } only ? [only] : s_separators;
-        var escape = context.Options.HasQuotes == false ? default : BackslashEscapes.Detect(file, encoding, separators, ct);
-        BackslashEscapes.Report(escape, context.Report);
+        var escape = BackslashEscapes.Detect(file, encoding, context, separators, ct);
+        if (context.Options.HasEscapes is null) BackslashEscapes.Report(escape, context.Report);
         var raw = TextEncodings.Read(file, encoding);
         using var text = escape == QuoteEscape.Backslash ? BackslashEscapes.Translate(raw) : raw;
         return Read(text, context, mayLackQuotes: escape != QuoteEscape.Backslash) with { Escape = escape };
@@ -82,6 +94,9 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
         {
             KeepsEmptyRows = context.Options.Keep.HasFlag(KeepOptions.EmptyRows),
             KeepsSpaces = context.Options.Keep.HasFlag(KeepOptions.Spaces),
+            KeepsTotals = context.Options.Keep.HasFlag(KeepOptions.Totals),
+            KeepsCutRow = context.Options.Keep.HasFlag(KeepOptions.Incomplete),
+            MayEscapeBackslashes = BackslashEscapes.AreLikely(context),
             Trailer = context.Options.Trailer,
         };
     }

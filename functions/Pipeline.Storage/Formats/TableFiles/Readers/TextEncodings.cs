@@ -15,6 +15,7 @@ internal static class TextEncodings
     public static async Task<Encoding> ChooseAsync(string file, ReadContext context, CancellationToken ct)
     {
         var given = context.Options.Encoding;
+        if (context.Options.Rules?.HasEncoding == true && await IsEvidentlyUtf8Async(file, ct)) given = null;
         var encoding = given is null ? await FindAsync(file, ct) : Named(given);
         var choice = new ReadChoice("encoding", encoding.WebName, given is null ? LayoutBasis.File : LayoutBasis.Option);
         if (given is null && !choice.Value.StartsWith("utf", StringComparison.Ordinal))
@@ -63,6 +64,19 @@ internal static class TextEncodings
     public static StreamReader Read(string file, Encoding encoding) => new(Open(file), encoding, detectEncodingFromByteOrderMarks: true, bufferSize: 1 << 16);
 
     private static FileStream Open(string file) => PortableFile.OpenRead(file, 1 << 16, FileOptions.SequentialScan);
+
+    // Text in another encoding hardly ever forms valid sequences of several bytes.
+    private static async Task<bool> IsEvidentlyUtf8Async(string file, CancellationToken ct)
+    {
+        await using var content = Open(file);
+        var bytes = new byte[1 << 16];
+        for (int read; (read = await content.ReadAsync(bytes, ct)) > 0;)
+        {
+            if (!Ascii.IsValid(bytes.AsSpan(0, read))) return await IsUtf8Async(bytes.AsMemory(0, read), content, ct);
+        }
+
+        return false;
+    }
 
     private static async Task<bool> IsUtf8Async(ReadOnlyMemory<byte> start, Stream rest, CancellationToken ct)
     {

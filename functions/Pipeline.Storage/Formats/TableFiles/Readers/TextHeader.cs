@@ -9,7 +9,7 @@ internal static class TextHeader
     /// <param name="sample">The rows; at least one.</param>
     /// <param name="firstLine">The first line that can belong to the table.</param>
     /// <param name="context">The options and the report.</param>
-    /// <exception cref="FormatException">The line that the options name is empty.</exception>
+    /// <exception cref="FormatException">The line that the options name is empty, or it is unclear where the table begins.</exception>
     public static TextDialect Find(TextSample sample, int firstLine, ReadContext context)
     {
         if (context.Options.Header is 0) return WithoutHeader(sample, firstLine);
@@ -26,6 +26,12 @@ internal static class TextHeader
         var isEvident = !first.Cells.Any(IsValue) || names.All(context.Known.Contains);
         var isHeader = isEvident || HasNamesThatLookLikeValues(first, below);
         var guess = ReadChoice.OfHeader(isHeader ? first.Line : 0, LayoutBasis.Guess);
+        if (!isHeader && sample.Rows[..top].Exists(row => row.Cells.Length == sample.Width && row.Cells.Any(IsValue)))
+        {
+            throw new FormatException($"The lines above line {first.Line} fill fewer cells, and may be a title or rows. "
+                + "Name the line of the column names with --header LINE, or read every line as a row with --header 0.");
+        }
+
         if (first.Line > firstLine)
         {
             var skipped = $"Skipped {ReadReport.Plural(first.Line - firstLine, "line")} above the table, such as a title. "

@@ -8,9 +8,6 @@ namespace Pipeline.Storage;
 /// </summary>
 internal static class TextTable
 {
-    // The label of a subtotal is among a row's first values.
-    private const int MaxLabelPosition = 3;
-
     /// <summary>Converts a text file, which is not compressed.</summary>
     /// <exception cref="FormatException">It is no table; the message says where, and what to do.</exception>
     public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
@@ -34,7 +31,7 @@ internal static class TextTable
     public static async Task<(string Parquet, TableFacts Facts)> ConvertWorkbookAsync(
         string workbook, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
-        var (file, sheet, durations) = await Workbook.ToTextAsync(workbook, context.Options.Sheet, context.Report, folder);
+        var (file, sheet, durations) = await Workbook.ToTextAsync(workbook, context.Options, context.Report, folder);
         var options = context.Options with { Separator = Workbook.Separator };
         context = context with { Options = options, DurationColumns = durations, IsWorkbook = true };
         using var start = PortableFile.OpenText(file);
@@ -53,67 +50,36 @@ internal static class TextTable
     /// <param name="ct">Stops the work.</param>
     /// <param name="isTail">Whether the lines are the file's last ones, and the columns lack some rows above them.</param>
     /// <returns>The number of rows.</returns>
-    /// <exception cref="FormatException">A row is corrupt, a subtotal, or the total of the others.</exception>
+    /// <exception cref="FormatException">A row is corrupt or cut off, a subtotal, or the total of the others.</exception>
     public static long Profile(
         TextReader text, TextDialect dialect, List<TextColumn> columns, ReadReport report, CancellationToken ct, bool isTail = false)
     {
         using var reader = new TextCells(text, dialect);
-        // A row with a label such as "Total" counts only once it is clear that it is not the sum of those above.
-        var total = new List<(CellKind Kind, string Text)>();
-        var (totalLine, startsWithTotal) = (0L, false);
-        var rows = 0L;
-        ReadDefect? ofLastRow = null;
+        var totals = new TotalRows(dialect, columns);
+        var (rows, isCut, lacksLastValue, isUnlabelledTotal) = (0L, false, false, false);
         for (; reader.Read(); rows++)
         {
             ct.ThrowIfCancellationRequested();
-            AddTotal(isLast: false);
+            totals.Release(next: reader);
             CheckWidth(reader, columns.Count, dialect);
-            var isTotal = HasSubtotalLabel(reader);
-            startsWithTotal = isTotal && TextValues.IsTotal(reader.FirstValue);
-            if (isTotal) totalLine = reader.Line;
-            ofLastRow = startsWithTotal ? null : LastRow.FindDefect(reader, columns, knowsSums: !isTail);
-            for (var i = 0; i < columns.Count; i++)
-            {
-                var cell = reader[i];
-                if (isTotal) total.Add((cell.Kind, cell.Text.ToString()));
-                else columns[i].Add(cell);
-            }
+            var isHeld = totals.TryHold(reader);
+            isUnlabelledTotal = !dialect.KeepsTotals && !totals.HoldsTotal && LastRow.IsTotal(reader, columns, knowsSums: !isTail);
+            (isCut, lacksLastValue) = (reader.IsCut, !totals.HoldsTotal && LastRow.LacksLastValue(reader, columns));
+            for (var i = 0; i < columns.Count && !isHeld; i++) columns[i].Add(reader[i]);
         }
 
-        if (startsWithTotal && columns.Zip(TotalNumbers()).Any(c => c.First.Point.IsSum(c.Second) || c.First.Comma.IsSum(c.Second)))
+        totals.Release(next: null);
+        if (isUnlabelledTotal)
         {
-            throw new FormatException($"Line {totalLine} is the total of the rows above it. Delete it, as it would be counted twice, "
-                + $"or {TrailerLines.Advise(dialect, [Label()])}");
+            throw new FormatException("Its last row has no date or key, and is the total of the rows above it. "
+                + $"Delete it, as it would be counted twice. {TotalRows.KeepAdvice}");
         }
 
-        AddTotal(isLast: true);
         reader.Report(report);
-        if (ofLastRow is not null) report.Add(ofLastRow);
-        return rows;
-
-        string Label() => total.Select(cell => cell.Text.Trim()).First(text => text.Length > 0);
-
-        List<string> TotalNumbers() => [.. columns.Zip(total, (column, cell) => column.Style.Strip(cell.Text.Trim()).ToString())];
-
-        void AddTotal(bool isLast)
-        {
-            if (total.Count == 0) return;
-            if (IsSubtotal(columns, TotalNumbers()))
-            {
-                var trailer = startsWithTotal && !isLast ? TrailerLines.AdviseIfLast(reader, dialect, Label()) : "";
-                throw new FormatException($"Line {totalLine} is a subtotal of the rows above it, which would be counted twice. "
-                    + $"Delete the subtotal rows, in Excel with Data > Subtotal > Remove All.{trailer}");
-            }
-
-            foreach (var (column, (kind, value)) in columns.Zip(total))
-            {
-                column.Add(new Cell(kind, value));
-                column.Point.EndSection();
-                column.Comma.EndSection();
-            }
-
-            total.Clear();
-        }
+        if (lacksLastValue) report.Add(new ReadDefect(ReadDefectKind.TruncatedRow, LostValues: 1));
+        if (dialect.KeepsCutRow || !(isCut || lacksLastValue)) return rows;
+        throw new FormatException("It ends within a row, so it may be truncated. Get the whole file. If its last line is a trailer, "
+            + "name that line's first value with --trailer TEXT. To load the row with nulls, use --keep incomplete.");
     }
 
     /// <summary>Chooses the names and types of the columns, and reports those that may not be what the user expects.</summary>
@@ -187,27 +153,6 @@ internal static class TextTable
             throw new FormatException($"Line {row.Line} has {row.Count} values, but the table has {width} columns. "
                 + $"Quote values that contain '{dialect.Separator}'.");
         }
-    }
-
-    private static bool HasSubtotalLabel(TextCells row)
-    {
-        for (var (i, values) = (0, 0); i < row.Count && values < MaxLabelPosition; i++)
-        {
-            if (row[i].Text.Trim() is not { IsEmpty: false } value) continue;
-            if (TextValues.IsSubtotal(value)) return true;
-            values++;
-        }
-
-        return false;
-    }
-
-    // A shop may be called Total, so all numbers of the row must be sums. Below a single row, equal numbers in a full row may be chance.
-    private static bool IsSubtotal(List<TextColumn> columns, List<string> row)
-    {
-        var numbers = columns.Zip(row).Where(cell => TextValues.IsNumber(cell.Second)).ToList();
-        var minCells = row.Contains("") ? 1 : 2;
-        return numbers.Count > 0
-            && numbers.TrueForAll(n => n.First.Point.IsSubtotal(n.Second, minCells) || n.First.Comma.IsSubtotal(n.Second, minCells));
     }
 
     // Names of several lines are common in spreadsheets, and of no use in SQL.

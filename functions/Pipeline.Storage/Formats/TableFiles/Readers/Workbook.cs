@@ -20,23 +20,29 @@ internal static class Workbook
 
     /// <summary>Writes a sheet as text.</summary>
     /// <param name="file">The workbook.</param>
-    /// <param name="sheet">Its name; null for the only one that has rows.</param>
+    /// <param name="options">They name the sheet, unless only one has rows.</param>
     /// <param name="report">Takes the cells that are not read as they are shown.</param>
     /// <param name="folder">Where the text goes.</param>
     /// <returns>The text file, in UTF-8, the sheet, and the positions of its columns with durations.</returns>
-    /// <exception cref="FormatException">It is no workbook, or it does not say which sheet is meant.</exception>
+    /// <exception cref="FormatException">It is no workbook, does not say which sheet is meant, or lacks results.</exception>
     public static async Task<(string Text, string Sheet, IReadOnlyCollection<int> Durations)> ToTextAsync(
-        string file, string? sheet, ReadReport report, TaskFolder folder)
+        string file, TextOptions options, ReadReport report, TaskFolder folder)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
         await using var content = PortableFile.OpenRead(file);
         using var reader = Open(content);
-        var wanted = Choose(reader, sheet);
+        var wanted = Choose(reader, options.Sheet);
         reader.Reset();
         while (reader.Name != wanted) reader.NextResult();
         var target = folder.File("sheet.csv");
         await using var text = new StreamWriter(target, append: false, new UTF8Encoding(false)) { NewLine = "\n" };
         var blanks = SheetBlanks.Find(file, wanted);
+        if (blanks.UnsavedFormulas > 0 && !options.Keep.HasFlag(KeepOptions.Incomplete))
+        {
+            throw new FormatException($"It has {ReadReport.Plural(blanks.UnsavedFormulas, "formula")} without a saved result. "
+                + "To compute the results, open the workbook in Excel and save it. To read them as null, use --keep incomplete.");
+        }
+
         if (blanks.Errors > 0) report.Add(new ReadDefect(ReadDefectKind.ErrorCells, blanks.Errors));
         if (blanks.UnsavedFormulas > 0) report.Add(new ReadDefect(ReadDefectKind.UnsavedFormulas, blanks.UnsavedFormulas));
 

@@ -20,7 +20,7 @@ const FIELDS = [
   ["aliases", "Column aliases", text("none")],
   ["currency", "Currency signs", text("none")],
   ["negatives", "Negative numbers", choice("minus", "brackets")],
-  ["quoting", "Quoting", choice("on", "off")],
+  ["quoting", "Quoting", choice("on", "off", "doubled", "backslash")],
   ["trailer", "Trailer lines", text("none")],
   ["include", "Files to load", text("all")],
   ["exclude", "Files to ignore", text("none")],

@@ -20,7 +20,8 @@ const ofText = [
   { name: "encoding", label: "Encoding", found: file => file.encoding, choices: { "utf-8": "UTF-8", "windows-1252": "Windows-1252", "utf-16": "UTF-16", "iso-8859-2": "ISO 8859-2", "windows-1251": "Windows-1251", shift_jis: "Shift JIS" } },
   header, decimal, dates,
   { name: "keep", label: "Keep", found: () => null,
-    choices: { "empty-rows": "empty rows", spaces: "spaces", apostrophes: "apostrophes", all: "all of these" } },
+    choices: { "empty-rows": "empty rows", spaces: "spaces", apostrophes: "apostrophes", all: "all of these",
+      totals: "rows like totals", incomplete: "incomplete rows" } },
 ];
 
 /** What the app says of a file, where it names ways of the command line and of HTTP: here there are fields. */

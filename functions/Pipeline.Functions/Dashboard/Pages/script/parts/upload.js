@@ -11,6 +11,13 @@ import { sha256 } from "./sha256.js";
 const PART = 8 << 20;
 const tables = /\.(parquet|csv|tsv|tab|psv|json|jsonl|ndjson|avro|xlsx|xls|xlsb|arrow|feather|ipc)(\.(gz|zst|zip))?$|\.zip$/i;
 
+const SAME_NAME = { "": "stop, if its content differs", append: "keep its rows, and add these", overwriteRows: "replace its rows" };
+
+// Where the app names options of the command line, the form has controls.
+const withControls = message => message
+  .replace(/To keep those rows and add the new ones, use --append\..*/, "Choose above what happens to those rows.")
+  .replace(/Delete it\. To count its rows again, use --allow-duplicates.*/, "To count its rows again, allow duplicates above.");
+
 // A folder that is dropped is read to its leaves; its own name is the dataset's, so it is left out of the paths.
 const leaves = async (entry, folder = "") => {
   if (entry.isFile) return [{ path: folder + entry.name, file: await new Promise((resolve, reject) => entry.file(resolve, reject)) }];
@@ -38,7 +45,7 @@ const nameFor = file => file.replace(/\.[^/]*$/, "").toLowerCase().replaceAll(/[
 
 /** A place to drop tables. They go to `dataset`, or to one that the person names; `done` is called after an upload. */
 export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => {
-  const state = { files: [], preview: null, name: "", busy: null, fault: null, isOver: false, appends: false, notes: [] };
+  const state = { files: [], preview: null, name: "", busy: null, fault: null, isOver: false, sameName: "", repeats: false, notes: [] };
 
   const take = (files, name) => {
     const wanted = files.filter(one => tables.test(one.path)).sort((a, b) => a.path < b.path ? -1 : 1);
@@ -46,7 +53,7 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
     if (!state.fault) Object.assign(state, { files: wanted, name: dataset ?? nameFor(name), preview: filePreview(wanted[0].path, wanted[0].file, draw, signal) });
     draw();
   };
-  const leave = () => Object.assign(state, { files: [], preview: null, fault: null, appends: false, notes: [] });
+  const leave = () => Object.assign(state, { files: [], preview: null, fault: null, sameName: "", repeats: false, notes: [] });
 
   // An upload goes on when its view is left, and the browser asks before it closes the page.
   const send = async () => {
@@ -54,7 +61,10 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
     addEventListener("beforeunload", event => event.preventDefault(), { signal: sending.signal });
     const { files, name } = state, total = files.reduce((sum, { file }) => sum + file.size, 0);
     const upload = [...crypto.getRandomValues(new Uint8Array(6))].map(byte => byte.toString(16).padStart(2, "0")).join("");
-    const parameters = [...state.preview.parameters(), ["upload", upload], ["append", state.appends ? 1 : 0]];
+    // A browser does not tell a file's folder, so other content under a known name always needs a choice.
+    const terms = new URLSearchParams({ upload, folder: upload, allowDuplicates: Number(state.repeats) });
+    if (state.sameName) terms.set(state.sameName, 1);
+    const parameters = [...state.preview.parameters(), ...terms];
     const notes = [];
     let sent = 0;
     state.fault = null;
@@ -67,7 +77,7 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
         if (hint && hint !== state.preview.hint()) notes.push(`${where}: ${hint}`);
         sent += file.size;
       }
-      const closed = await call(`api/datasets/${path(name)}/complete?upload=${upload}`, { method: "POST" });
+      const closed = await call(`api/datasets/${path(name)}/complete?${terms}`, { method: "POST" });
       const { rowsAdded, rowsRemoved, warnings = [] } = closed.upload ?? {};
       const rows = closed.upload ? ` Added ${plural(rowsAdded, "row")} and removed ${count(rowsRemoved)}.` : "";
       toast(`${plural(files.length, "file")}, ${bytes(total)}, uploaded to ${name}.${rows}`);
@@ -79,7 +89,7 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
       else if (dataset || state.notes.length === 0) done(name);
     } catch (error) {
       if (signal.aborted) return toast(`The upload to ${name} has failed. ${said(error.message)}`, true);
-      state.fault = said(error.message);
+      state.fault = withControls(said(error.message));
     } finally {
       state.busy = null;
       sending.abort();
@@ -119,11 +129,13 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
       !dataset && h("div", { class: "field grow" }, h("label", { for: "dataset-name" }, "Dataset"),
         h("input", { id: "dataset-name", value: state.name, required: true, autocomplete: "off", spellcheck: "false", oninput: event => { state.name = event.target.value.trim(); draw(); } })),
       h("button", { type: "submit", class: "primary" }, "Upload"), h("button", { type: "button", onclick: () => { leave(); draw(); } }, "Cancel")),
-    !dataset && names().includes(state.name) && !state.appends && h("p", { class: "hint" },
-      `${state.name} already exists: its rows are retained, except those from a file with the same name.`),
-    (dataset || names().includes(state.name)) && h("label", { class: "check" },
-      h("input", { type: "checkbox", checked: state.appends, onchange: event => { state.appends = event.target.checked; draw(); } }),
-      "Append: keep the rows of earlier files with the same name"));
+    !dataset && names().includes(state.name) && h("p", { class: "hint" }, `${state.name} already exists, and gains these rows.`),
+    (dataset || names().includes(state.name)) && h("div", { class: "field" }, h("label", { for: "same-name" }, "If a file has this name"),
+      h("select", { id: "same-name", onchange: event => { state.sameName = event.target.value; draw(); } },
+        Object.entries(SAME_NAME).map(([value, text]) => h("option", { value, selected: value === state.sameName }, text)))),
+    (dataset || names().includes(state.name) || state.files.length > 1) && h("label", { class: "check" },
+      h("input", { type: "checkbox", checked: state.repeats, onchange: event => { state.repeats = event.target.checked; draw(); } }),
+      "Allow duplicates: add a file although another has the same content"));
 
   const report = () => h("div", { key: "notes", role: "status" },
     h("p", {}, "Uploaded to ", h("a", { href: `#/datasets/${path(state.name)}` }, state.name), ", with these notes:"),

@@ -1,0 +1,40 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Serialization;
+
+namespace Pipeline.Storage;
+
+/// <summary>What the sender of an upload says about how its files relate to those that the table has.</summary>
+internal sealed record UploadTerms
+{
+    public static UploadTerms None { get; } = new();
+
+    /// <summary>Identifies the sender's folder; null if a file's name alone says which earlier file it corrects.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Folder { get; init; }
+
+    /// <summary>Whether the files replace the rows of earlier files with their names, whatever their folder or content.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OverwritesRows { get; init; }
+
+    /// <summary>Whether a file counts although another has its content.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AllowsDuplicates { get; init; }
+
+    /// <summary>Whether the dataset is a query's copy of the files. It has all of them, and stores none of their options.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsCopy { get; init; }
+
+    /// <summary>The <see cref="Folder"/> of a local folder. It is a hash, because a path may name a person.</summary>
+    public static string IdOf(string folder) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)))), 0, 8);
+
+    /// <summary>The query parameters that say it.</summary>
+    public IEnumerable<string> ToQuery() => new[]
+    {
+        Folder is null ? null : $"folder={Uri.EscapeDataString(Folder)}",
+        OverwritesRows ? "overwriteRows=1" : null,
+        AllowsDuplicates ? "allowDuplicates=1" : null,
+        IsCopy ? "copy=1" : null,
+    }.OfType<string>();
+}

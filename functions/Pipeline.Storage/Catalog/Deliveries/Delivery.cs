@@ -1,0 +1,53 @@
+namespace Pipeline.Storage;
+
+/// <summary>What a file is to the one that its table has under its name.</summary>
+internal enum DeliveryKind
+{
+    /// <summary>The table has none.</summary>
+    New,
+
+    /// <summary>It has the content that was loaded, so it adds nothing.</summary>
+    Same,
+
+    /// <summary>Its rows take the place of the earlier file's.</summary>
+    Correction,
+
+    /// <summary>It may be a correction, or another file that only has the same name. Its sender must decide.</summary>
+    Conflict,
+}
+
+/// <summary>A file that has been read for its table.</summary>
+/// <param name="File">The version that was read.</param>
+/// <param name="Findings">What reading it has shown.</param>
+internal sealed record Delivery(ObjectInfo File, FileFindings Findings)
+{
+    private const int DigestLength = 12;
+
+    /// <summary>Its name in a <see cref="FileRecord"/>.</summary>
+    public string Name { get; init; } = NameOf(File.Path);
+
+    /// <summary>What its sender says; null if no client has uploaded it.</summary>
+    public UploadTerms? Terms { get; init; }
+
+    /// <summary>Whether its hash is that of a large Parquet file's footer, which a correction may leave as it is.</summary>
+    public bool IsKnownByFooter { get; init; }
+
+    public string? Hash => Findings.Hash;
+
+    public bool IsParquet => DatasetFolders.IsDataFile(File.Path);
+
+    /// <inheritdoc cref="FileRecord.Source"/>
+    public string? Source => Terms?.Folder is { } folder ? HexDigest.Of($"{folder} {Findings.Part}", DigestLength) : null;
+
+    /// <inheritdoc cref="FileRecord.Reading"/>
+    public string? Reading => Terms is null || IsKnownByFooter ? null : HexDigest.Of(
+        string.Join('\n', (Findings.Layout ?? []).Select(choice => $"{choice}").Distinct().Order().Append(Findings.Options)), DigestLength);
+
+    public static string NameOf(string path) => DatasetUploads.ShownName(DatasetFolders.DataName(path))[(path.IndexOf('/') + 1)..];
+}
+
+/// <summary>An upload has a <see cref="DeliveryKind.Conflict"/>.</summary>
+internal sealed class DeliveryConflictException(string dataset, IReadOnlyList<string> names) : StorageException(
+    $"Dataset '{dataset}' has rows of {FileNames.Some(names)} with other content, which may have come from another folder or sheet. "
+    + "Nothing was changed. To keep those rows and add the new ones, use --append. To replace them, use --overwrite "
+    + "(over HTTP: append=1 or overwriteRows=1).");
