@@ -141,7 +141,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var audited = Task.CompletedTask;
         var readsOnlyCommitted = batch is { Score: null, Output: null, Sink: null } && transaction is null or { IsNew: true };
         var versions = readsOnlyCommitted ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
-        var isDownload = form.Format is not null && !IsDescribe(request);
+        var isDownload = form.Format is not null && request.IsDownload() && !IsDescribe(request);
         var admission = use with { OnAuditing = write => audited = write, Versions = versions, IsDownload = isDownload };
         if (await policy.EnsureAsync(admission, cancellationToken))
             DataFlow.Enter(use with { IsConfidential = true });

@@ -304,6 +304,8 @@ internal sealed class QueryApi : IDisposable
         {
             Content = body is null ? null : JsonContent.Create(body, options: StoredJson.Options),
         };
+        // Without this header, the app audits the rows as a download.
+        if (path.EndsWith("?format=arrow", StringComparison.Ordinal)) request.Headers.Accept.ParseAdd("application/vnd.apache.arrow.file");
         return await CheckAsync(await GuardAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct)), ct);
     }
 

@@ -39,7 +39,7 @@ internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentReco
     // The query may hold a key, and is left out.
     private static AuditEntry EntryOf(string who, string what, string? deniedBy, HttpRequest request)
     {
-        if (what == AuditedAttribute.Read && request.Query.ContainsKey("format"))
+        if (what == AuditedAttribute.Read && request.IsDownload())
             what = AuditedAttribute.Export;
         var subject = SubjectOf(request.Path);
         var detail = $"{request.Method} {request.Path}";

@@ -10,7 +10,7 @@ internal static class ResultFormats
         ResultFormat.Tsv => "text/tab-separated-values; charset=utf-8",
         ResultFormat.Jsonl => "application/jsonl",
         ResultFormat.Parquet => "application/vnd.apache.parquet",
-        ResultFormat.Arrow => "application/vnd.apache.arrow.file",
+        ResultFormat.Arrow => Downloads.Arrow,
         _ => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
     };
 }

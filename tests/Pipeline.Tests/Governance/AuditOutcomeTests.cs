@@ -1,4 +1,6 @@
 using System.Net;
+using Npgsql;
+using Pipeline.Gateway;
 using Pipeline.Governance;
 using Pipeline.Storage;
 using static System.Net.HttpStatusCode;
@@ -8,7 +10,7 @@ namespace Pipeline.Tests.Governance;
 /// <summary>The audit log has the outcome of a request, and what it did.</summary>
 public sealed class AuditOutcomeTests(TeamApp app) : IClassFixture<TeamApp>
 {
-    private const string Drop = """{ "kind": "batch", "name": "drop", "query": "drop table staff" }""";
+    private const string Drop = """{ "kind": "batch", "name": "drop", "query": "drop table scrap purge" }""";
 
     [Theory]
     [InlineData("reader", "GET datasets/staff/rows?format=csv", null, "export datasets/staff")]
@@ -16,12 +18,13 @@ public sealed class AuditOutcomeTests(TeamApp app) : IClassFixture<TeamApp>
     [InlineData("reader", "GET audit", null, "request audit")]
     [InlineData("analyst", "DELETE jobs/other", null, "change jobs/other")]
     [InlineData("analyst", "POST query", "delete from staff", "DELETE datasets/staff")]
-    [InlineData("submitter", "POST query", "drop table staff", "DROP TABLE datasets/staff")]
-    [InlineData("submitter", "POST jobs", Drop, "DROP TABLE datasets/staff")]
-    [InlineData("submitter", "POST jobs/plan", Drop, "EXPLAIN datasets/staff")]
-    [InlineData("submitter", "PUT subscriptions/s", Drop, "DROP TABLE datasets/staff; change subscriptions/s")]
-    [InlineData("submitter", "POST jobs", """{ "kind": "workflow", "name": "w", "steps": { "a": { "query": "drop table staff" } } }""",
-        "WORKFLOW datasets/staff; VALIDATE datasets/staff")]
+    [InlineData("submitter", "POST query", "drop table scrap purge", "DROP TABLE PURGE datasets/scrap")]
+    [InlineData("submitter", "POST jobs", Drop, "DROP TABLE PURGE datasets/scrap")]
+    [InlineData("submitter", "POST jobs/plan", Drop, "EXPLAIN datasets/scrap")]
+    [InlineData("submitter", "PUT subscriptions/s", Drop, "DROP TABLE PURGE datasets/scrap; change subscriptions/s")]
+    [InlineData("submitter", "POST jobs",
+        """{ "kind": "workflow", "name": "w", "steps": { "a": { "query": "drop table scrap purge" } } }""",
+        "WORKFLOW datasets/scrap; VALIDATE datasets/scrap")]
     public async Task Request_BeyondTheRole_IsRecordedOnlyAsDenied(string user, string request, string? body, string expected)
     {
         var records = await app.RecordsOfAsync(() => app.SendAsync(user, request, Forbidden, body));
@@ -46,11 +49,28 @@ public sealed class AuditOutcomeTests(TeamApp app) : IClassFixture<TeamApp>
     [InlineData("POST query", "admit")]
     [InlineData("POST query?format=csv", "export")]
     [InlineData("POST query?format=xlsx", "export")]
+    [InlineData("POST query?format=arrow", "export")]
     public async Task Query_WhoseRowsLeaveAsAFile_IsRecordedAsAnExport(string request, string what)
     {
         var record = Assert.Single(await app.RecordsOfAsync(() => app.SendAsync("analyst", request, OK, "from staff")));
 
         Assert.Equal((what, true, "datasets/staff"), (record.What, record.Allowed, Join(record.Reads)));
+    }
+
+    [Fact]
+    public async Task Select_OnThePostgresPort_IsRecordedAsASelect()
+    {
+        var options = new GatewayOptions(new IPEndPoint(IPAddress.Loopback, 0), app.Address) { IsPostgres = true };
+        await using var gateway = new GatewayServer(options);
+        await using var connection = new NpgsqlConnection(
+            $"Host=127.0.0.1;Port={gateway.Address.Port};Username=analyst;Password={app.KeyOf("analyst")};Pooling=false;Timeout=180");
+        await connection.OpenAsync();
+        await using var command = new NpgsqlCommand("select id from staff", connection);
+
+        var records = await app.RecordsOfAsync(command.ExecuteScalarAsync);
+
+        var read = Assert.Single(records, record => record.Reads is not null);
+        Assert.Equal(("admit", "SELECT", "datasets/staff"), (read.What, read.Action, Join(read.Reads)));
     }
 
     [Fact]

@@ -23,6 +23,8 @@ public sealed class TeamApp : IAsyncLifetime
     /// <summary>The folder of the connection.</summary>
     internal string Lake => _lake.Path;
 
+    internal Uri Address => _app.Host.BaseAddress;
+
     public async ValueTask InitializeAsync()
     {
         var settings = new Dictionary<string, string?>
@@ -48,6 +50,8 @@ public sealed class TeamApp : IAsyncLifetime
     }
 
     internal T Get<T>() where T : notnull => _app.Host.Services.GetRequiredService<T>();
+
+    internal string KeyOf(string user) => _keys[user];
 
     internal async Task AddUserAsync(string name, string role) =>
         _keys[name] = (await Get<UserKeys>().AddAsync(name, role, null, default)).Key;

@@ -68,6 +68,9 @@ class Connection:
         """Sends bytes as they are, and any other body as JSON."""
         url = f"{self.url}/api/{urllib.parse.quote(path)}?{urllib.parse.urlencode(query, doseq=True)}"
         headers = {**self._headers, "Content-Type": "application/octet-stream", "Prefer": "respond-async"}
+        # Without this header, the app audits the rows as a download.
+        if query.get("format") == "arrow":
+            headers["Accept"] = "application/vnd.apache.arrow.file"
         if self._tokens:
             headers["Authorization"] = f"Bearer {self._tokens.get()}"
         if not isinstance(body, bytes | None):
