@@ -49,7 +49,10 @@ internal sealed class CommandJobKind(
             { Dataset: { } name } => [DataUse.Dataset(name)],
             { Model: { } name } => [DataUse.Model(name)],
             _ => [],
-        });
+        })
+        {
+            TravelsInTime = command.Tables.Any(table => table.Value.IsPast),
+        };
     }
 
     /// <summary>The datasets, the model and the earlier result that a command reads.</summary>

@@ -15,7 +15,7 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
     public Task<IEnumerable<object?[]>> FilesAsync(CancellationToken ct) => SelectAsync(async (summary, table) =>
     {
         var (unloaded, loaded) = await CurrentFilesAsync(summary, table, ct);
-        var history = table is not null && TableRules.IsMaintained(table) ? FileRecords.History(table).Select(RowOf) : [];
+        var history = table is not null && TableRules.IsMaintained(table) ? (await PastFilesAsync(table, ct)).Select(RowOf) : [];
         return unloaded.Select(RowOf).Concat(loaded.Select(one => RowOf(one.File, StateOf(one.Issue), NotesOf(one), past: null)))
             .Concat(history);
     }, ct);
@@ -56,6 +56,14 @@ internal sealed class LoadHistory(DatasetCatalog datasets)
         var loaded = FileRecords.Of(table).Values.Concat(await FileRecords.InFilesAsync(datasets.Store, table, table.Files.Values, ct))
             .ExceptBy(missing, file => file.ShownName());
         return (unloaded, [.. loaded.Select(file => new LoadedFile(file, issues[file.ShownName()].FirstOrDefault()))]);
+    }
+
+    // Those of the versions that the user may read.
+    private async Task<List<PastRecord>> PastFilesAsync(DeltaSnapshot table, CancellationToken ct)
+    {
+        var all = FileRecords.History(table).ToList();
+        var first = all.Count == 0 ? 0 : await new VersionReader(datasets).FirstCoveredAsync(table, ct);
+        return first <= 0 ? all : all.FindAll(past => past.Version > first);
     }
 
     private static DeliveredFile Describe(UnloadedEntry entry)

@@ -88,10 +88,10 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
     private static DataUse AsDescribe(DataUse use) => use with { Action = "DESCRIBE", IsMetadataOnly = true };
 
-    // In a scope, so that the record of the denial has the command and its data.
+    // In a scope, so that the record of the denial has the command and its data. No grant would help, so none is asked for.
     private Task DenyAsync(DataUse use, CancellationToken ct) => AuditScope.RunAsync(async () =>
     {
-        await policy.EnsureAsync(use, ct);
+        await policy.EnsureAsync(use with { IsAdmitted = true }, ct);
         throw AnalystJobs.Forbidden("/query", "Changing or exporting data");
     });
 

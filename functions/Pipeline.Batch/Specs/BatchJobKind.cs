@@ -42,6 +42,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
         var ofFields = new DataUse(by, [.. inputs], read.Output is { } output ? [DataUse.Dataset(output.Dataset)] : [])
         {
             Action = read.Handler.CommandOf(read),
+            TravelsInTime = read.Tables.Any(table => table.Value.IsPast) || TableVariants.MayNameVersion(read.Query),
             LeavesBy = read.Sink is { } sink ? [$"{sink}"] : [],
             WrittenConnections = read.Sink?.Connection is { } to ? [DataUse.Connection(to)] : [],
         };

@@ -43,11 +43,17 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         if (node.HasUnknownSources && rules.HasGrants) return Privilege.None;
         if (node.Schema is { } schema && Owns(schema)) return Privilege.All;
         var ofSchema = rules.On(node.Schema?.Subject);
-        var granted = new[] { rules.On(node.Subject), ofSchema }.Max(list => list.GrantedTo(_user, node.Succession));
+        var held = GrantsOn(node).ToList();
         // A user who is locked out of a schema is also locked out of what they have created in it.
-        if (Owns(node) && (!ofSchema.IsClosed || granted > Privilege.None)) return Privilege.All;
-        return IsClosed(node) ? granted : Privilege.Modify;
+        if (Owns(node) && (!ofSchema.IsClosed || held.Count > 0)) return Privilege.All;
+        if (!IsClosed(node)) return node.OpenPrivilege;
+        return held.Where(one => !(one.Since > node.Succession?.At)).Select(one => one.Privilege).DefaultIfEmpty().Max();
     }
+
+    /// <summary>From which time on the user may read the versions of a table.</summary>
+    public DateTimeOffset ReadableSince(AccessNode node) =>
+        PrivilegeOn(node with { Succession = new(DateTimeOffset.MinValue) }) > Privilege.None ? DateTimeOffset.MinValue
+            : GrantsOn(node).Select(one => one.Since).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
 
     public bool MaySeeGrantsOn(AccessNode node) => PrivilegeOn(node) >= (node.IsPrivate ? Privilege.All : Privilege.Select);
 
@@ -127,7 +133,23 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         var name = Securables.Describe(node.Subject);
         if (node.HasUnknownSources) return $"Only operators may use {name}, because its lineage cannot be read.";
         var grantors = OwnerOf(node) is { } owner && !Owns(node) ? $"its owner {owner.Name} or an operator" : "an operator";
-        return $"{_user.Name} lacks {AccessStatement.WordOf(privilege)} on {name}. Ask {grantors} to grant it.";
+        if (node.Succession is not null && PrivilegeOn(node with { Succession = null }) >= privilege)
+            return $"{_user.Name} may read {name} only from the grant on, and this may show earlier rows. Ask {grantors} for them.";
+        var more = privilege == Privilege.Modify && !IsClosed(node) ? " To drop or rename the table takes ALL." : "";
+        return $"{_user.Name} lacks {AccessStatement.WordOf(privilege)} on {name}. Ask {grantors} to grant it.{more}";
+    }
+
+    // Those of the user on an object and on its schema, each with the time from which it covers versions.
+    private IEnumerable<(Privilege Privilege, DateTimeOffset Since)> GrantsOn(AccessNode node)
+    {
+        var own = rules.On(node.Subject);
+        return Held(own, default).Concat(Held(rules.On(node.Schema?.Subject), own.MovedAt.GetValueOrDefault()));
+
+        IEnumerable<(Privilege, DateTimeOffset)> Held(AccessList list, DateTimeOffset earliest) =>
+            from grant in list.Grants
+            where grant.AppliesTo(_user)
+            let since = rules.HeldSince(grant, _user)
+            select (grant.Privilege, since > earliest ? since : earliest);
     }
 
     private bool Owns(AccessNode node) => _user.ActsAs(OwnerOf(node)?.Name);

@@ -117,9 +117,9 @@ internal sealed class AccessGraph(
     private static AccessNode Narrow(AccessNode node, SourceRef edge)
     {
         var narrowed = edge.Versions.Narrow(node with { Subject = edge.Subject }) with { Subject = node.Subject };
-        // The result of another's job may have a column that was dropped since.
-        var isOfJob = edge.Versions == VersionScope.All && edge.Since > DateTimeOffset.MinValue;
-        return isOfJob && node.HasFormerColumns ? narrowed with { Succession = node.Succession ?? new(edge.Since, true) } : narrowed;
+        // The spec and the result of another's job may have values that the table has lost since.
+        if (edge.Versions != VersionScope.All || edge.QuotedAt is not { } at) return narrowed;
+        return node.TableId is not null && node.CommittedAt < at ? narrowed : narrowed with { Succession = new(at) };
     }
 
     private async Task<bool> IsUnchangedAsync(ViewPath path, string subject) => path == await ViewPath.FindAsync(
@@ -207,7 +207,8 @@ internal sealed class AccessGraph(
         return node with
         {
             Creator = IdentityOf(TableRules.CreatorOf(table)),
-            HasFormerColumns = FormerColumns.Of(table).Count > 0,
+            OpenPrivilege = TableRules.IsEnabled(table, TableRules.WritesNeedGrant) ? Privilege.Select : Privilege.Modify,
+            CommittedAt = table.CommittedAt,
             Sources = [.. node.Sources, .. named.Select(subject => new SourceRef(subject))],
         };
     }
@@ -264,10 +265,11 @@ internal sealed class AccessGraph(
     // A job's spec, result, errors and log may quote all that it reads and writes.
     private async Task<AccessNode> JobAsync(AccessNode node, string id)
     {
-        if (await documents.FindJobAsync(id, ct) is not var (use, submission))
+        if (await documents.FindJobAsync(id, ct) is not var (use, submission, storedAt))
             return node with { IsMissing = true, HasUnknownSources = true };
         if (use is null) return node with { HasUnknownSources = true };
         var owner = submission?.Owner;
+        var travelsInTime = use.TravelsInTime || (submission?.ViewsTravelInTime ?? use.ViewSources.Count > 0);
         return node with
         {
             Creator = owner,
@@ -280,6 +282,8 @@ internal sealed class AccessGraph(
         {
             ReadBy = submission?.Hidden.Contains(subject) == true ? owner!.Name : null,
             UsedBy = owner?.Name,
+            QuotedAt = Securables.Of(subject)?.Type != SecurableType.Table ? null
+                : travelsInTime ? DateTimeOffset.MinValue : submission?.At ?? storedAt,
         };
     }
 

@@ -26,8 +26,11 @@ internal sealed record AccessNode(string Subject)
     /// <summary>The definition of a plain view.</summary>
     public ViewDefinition? View { get; init; }
 
-    /// <summary>Whether earlier versions have columns that the latest one lacks.</summary>
-    public bool HasFormerColumns { get; init; }
+    /// <summary>What everybody may do with it while it is open.</summary>
+    public Privilege OpenPrivilege { get; init; } = Privilege.Modify;
+
+    /// <summary>For a table, the time of its latest version.</summary>
+    public DateTimeOffset CommittedAt { get; init; }
 
     /// <summary>If it stands for an earlier version, the end of that version.</summary>
     public Succession? Succession { get; init; }

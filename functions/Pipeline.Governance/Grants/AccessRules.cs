@@ -15,13 +15,16 @@ internal sealed record Grant(string Grantee, Privilege Privilege, string? Granto
     public const string Public = "public";
     public const string GroupPrefix = "group:";
 
-    /// <summary>When it was made, or last opened a source; null if an earlier release made it, for all versions.</summary>
+    /// <summary>When it was made, or last opened a source. <see cref="AccessRules.Dated"/> sets it if its release did not.</summary>
     public DateTimeOffset? Since { get; init; }
+
+    /// <summary>When it was made, if it has been repeated; otherwise null.</summary>
+    public DateTimeOffset? FirstMade { get; init; }
 
     /// <summary>On a schema, the grantors all of whose sources it opens, also within later tables; null for none.</summary>
     public IReadOnlyList<string>? OpensSourcesOf { get; init; }
 
-    /// <summary>Whether it was made when a version was no longer the latest.</summary>
+    /// <summary>Whether it opened its sources when a version was no longer the latest.</summary>
     public bool IsAfter(Succession? succession) => Since > succession?.At;
 
     /// <summary>The grant after it is repeated.</summary>
@@ -30,6 +33,7 @@ internal sealed record Grant(string Grantee, Privilege Privilege, string? Granto
         Opens = [.. Opens.Union(repeated.Opens)],
         OpensSourcesOf = OpensSourcesOf is null ? repeated.OpensSourcesOf : [.. OpensSourcesOf.Union(repeated.OpensSourcesOf ?? [])],
         Since = repeated.Opens.Except(Opens).Any() ? repeated.Since : Since,
+        FirstMade = FirstMade ?? Since,
     };
 
     public bool IsTo(string principal) => NameScope.Same(Grantee, principal);
@@ -48,10 +52,12 @@ internal sealed record AccessList(Identity? Owner, bool IsClosed, IReadOnlyList<
     /// <summary>The dataset that a rename has copied them from; null if it has not, or they have been changed since.</summary>
     public string? CopiedFrom { get; init; }
 
-    /// <summary>A user's privilege. No grant covers a column that was dropped before it.</summary>
-    public Privilege GrantedTo(Identity user, Succession? version = null) => Grants
-        .Where(grant => grant.AppliesTo(user) && !(grant.IsAfter(version) && version!.HasDroppedColumns))
-        .Select(grant => grant.Privilege).DefaultIfEmpty().Max();
+    /// <summary>When its closed table came from another schema; null if it did not. The new schema's grants count from then on.</summary>
+    public DateTimeOffset? MovedAt { get; init; }
+
+    /// <summary>A user's privilege.</summary>
+    public Privilege GrantedTo(Identity user) =>
+        Grants.Where(grant => grant.AppliesTo(user)).Select(grant => grant.Privilege).DefaultIfEmpty().Max();
 }
 
 /// <summary>All grants and groups of an app, as one document. As in SQL, names have no case.</summary>
@@ -62,6 +68,9 @@ internal sealed record AccessRules
 
     /// <summary>The members of each group: users, and groups of Microsoft Entra.</summary>
     public ImmutableDictionary<string, string[]> Groups { get; init => field = IgnoreCase(value); } = IgnoreCase<string[]>([]);
+
+    /// <summary>When members joined their groups, by <see cref="MembershipOf"/>. Earlier releases did not record that.</summary>
+    public ImmutableDictionary<string, DateTimeOffset> Joined { get; init => field = IgnoreCase(value); } = IgnoreCase<DateTimeOffset>([]);
 
     /// <summary>The owner of each automatic copy of a local file, by subject.</summary>
     public ImmutableDictionary<string, string> Copies { get; init => field = IgnoreCase(value); } = IgnoreCase<string>([]);
@@ -76,6 +85,10 @@ internal sealed record AccessRules
     [JsonIgnore]
     public bool HasGrants => SourcesFromJobs is not null;
 
+    /// <summary>Whether it keeps any user from reading anything.</summary>
+    [JsonIgnore]
+    public bool RestrictsReading => HasGrants || Copies.Count > 0;
+
     public AccessList On(string? subject) => subject is not null && Objects.TryGetValue(subject, out var list) ? list : AccessList.Open;
 
     public AccessRules With(string subject, AccessList list) => this with { Objects = Objects.SetItem(subject, list) };
@@ -83,9 +96,38 @@ internal sealed record AccessRules
     /// <summary>A user with the app's groups added to those of their sign-in.</summary>
     public Identity WithGroups(Identity user)
     {
-        var names = user.Groups.Select(group => Grant.GroupPrefix + group).Append(user.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var names = MemberNamesOf(user);
         return user with { Groups = [.. user.Groups.Union(Groups.Where(group => names.Overlaps(group.Value)).Select(group => group.Key))] };
     }
+
+    /// <summary>The rules with other members in a group.</summary>
+    public AccessRules WithMembers(string group, IReadOnlyCollection<string> members, DateTimeOffset now)
+    {
+        var before = Groups.GetValueOrDefault(group) ?? [];
+        var left = before.Except(members, StringComparer.OrdinalIgnoreCase).Select(member => MembershipOf(group, member));
+        var joined = members.Except(before, StringComparer.OrdinalIgnoreCase).ToDictionary(member => MembershipOf(group, member), _ => now);
+        return this with { Groups = Groups.SetItem(group, [.. members]), Joined = Joined.RemoveRange(left).SetItems(joined) };
+    }
+
+    /// <summary>Since when a user has had a grant that applies to them: it was made by then, and they were in its group.</summary>
+    public DateTimeOffset HeldSince(Grant grant, Identity user)
+    {
+        var made = (grant.FirstMade ?? grant.Since).GetValueOrDefault();
+        if (grant.Grantee.Split(':') is not ["group", var group]) return made;
+        var joined = (Groups.GetValueOrDefault(group) ?? []).Where(MemberNamesOf(user).Contains)
+            .Select(member => Joined.GetValueOrDefault(MembershipOf(group, member))).DefaultIfEmpty().Min();
+        return joined > made ? joined : made;
+    }
+
+    /// <summary>The rules with a time for the grants that have none: that of the document, which none of them can have followed.</summary>
+    public AccessRules Dated(DateTimeOffset written) => this with
+    {
+        Objects = Objects.SetItems(
+            from pair in Objects
+            where pair.Value.Grants.Any(grant => grant.Since is null)
+            let dated = pair.Value.Grants.Select(grant => grant with { Since = grant.Since ?? written })
+            select KeyValuePair.Create(pair.Key, pair.Value with { Grants = [.. dated] })),
+    };
 
     /// <summary>The rules without the grants, memberships and ownerships of a user or a group. Nothing becomes open.</summary>
     public AccessRules Without(string principal)
@@ -105,6 +147,11 @@ internal sealed record AccessRules
 
         bool IsOther(string name) => !NameScope.Same(name, principal);
     }
+
+    private static string MembershipOf(string group, string member) => $"{group}/{member}";
+
+    private static HashSet<string> MemberNamesOf(Identity user) =>
+        user.Groups.Select(group => Grant.GroupPrefix + group).Append(user.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     private static ImmutableDictionary<string, T> IgnoreCase<T>(ImmutableDictionary<string, T> items) =>
         items.WithComparers(StringComparer.OrdinalIgnoreCase);

@@ -58,7 +58,8 @@ internal sealed class GrantChange(AccessCheck check, AccessNode node)
         {
             if (!grantees.Contains(Grant.Public))
                 throw new StorageException($"Everybody may use {_name}, as it has no grants. Close it with a GRANT, or FROM PUBLIC.");
-            var readOnly = new Grant(Grant.Public, Privilege.Select, check.User.Name, []);
+            // Everybody could read all versions so far.
+            var readOnly = new Grant(Grant.Public, Privilege.Select, check.User.Name, []) { Since = DateTimeOffset.MinValue };
             return Close() with { Grants = privileges is [Privilege.Modify] && !node.IsPlainView ? [readOnly] : [] };
         }
 

@@ -37,8 +37,7 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
         var change = new GrantChange(check, node);
         var after = statement.Operation switch
         {
-            AccessStatement.Grant =>
-                await change.GrantAsync(statement.Privileges, names, await SourcesOfAsync(node, ct), datasets.Time.GetUtcNow()),
+            AccessStatement.Grant => await change.GrantAsync(statement.Privileges, names, await SourcesOfAsync(node, ct), NowFor(node)),
             AccessStatement.Revoke => change.Revoke(statement.Privileges, names),
             _ => change.SetOwner(names[0]),
         };
@@ -62,6 +61,9 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
         return shown;
     }
 
+    // The instance that committed the table's latest version may have a clock that is ahead.
+    private DateTimeOffset NowFor(AccessNode node) => new[] { datasets.Time.GetUtcNow(), node.CommittedAt.AddTicks(1) }.Max();
+
     private async Task<string?> FindObstacleAsync(string subject, string grantee, CancellationToken ct)
     {
         var name = Securables.Describe(subject);
@@ -83,7 +85,7 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
     {
         if (!check.MaySeeGrantsOn(node)) throw new DataPolicyException(DataAccess.Rule, check.Lacks(Privilege.Select, node));
         List<GrantView> rows = [.. OwnRowsOf(node), .. node.Schema is { } schema ? OwnRowsOf(schema) : []];
-        if (!check.IsClosed(node) && !node.IsPrivate) rows.Add(Row(node, Grant.Public, AccessStatement.WordOf(Privilege.Modify)));
+        if (!check.IsClosed(node) && !node.IsPrivate) rows.Add(Row(node, Grant.Public, AccessStatement.WordOf(node.OpenPrivilege)));
         return rows;
     }
 

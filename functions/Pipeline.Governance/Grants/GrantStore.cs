@@ -54,7 +54,7 @@ internal sealed class GrantStore(IObjectStore store, TimeProvider time)
             if (_cached is { } known && known.ETag == file.ETag)
                 current = known with { At = current.At };
             else if (await store.FindJsonAsync<AccessRules>(UserStore.Container, Path, StoredJson.Options, ct) is var (rules, etag))
-                current = new Cached(rules, etag, current.At);
+                current = new Cached(rules.Dated(file.LastModified), etag, current.At);
         }
 
         lock (_gate)

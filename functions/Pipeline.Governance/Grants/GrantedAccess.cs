@@ -73,7 +73,7 @@ internal sealed class GrantedAccess(
             if (job.IsMissing && check.Rules.HasGrants) throw new NotFoundException("job", id, "/api/jobs");
             return await check.FindDenialAsync(subject, Privilege.Select)
                 ?? (privilege == Privilege.Select ? null : DenialOfOthers(check, $"job '{id}'", job.Creator?.Name));
-        }, ct));
+        }, ct, ChangesTable(subject, privilege)));
 
     public override async Task<string?> AdmitAsync(DataUse use, CancellationToken ct)
     {
@@ -84,8 +84,10 @@ internal sealed class GrantedAccess(
             if (use.Versions is { } versions) s_versions.AddOrUpdate(context, versions);
         }
 
-        return use.IsAdmitted ? null
-            : await DecideAsync(async check => await RememberAsync(check, use.Inputs, await check.FindDenialAsync(use)), ct);
+        return use.IsAdmitted ? null : await DecideAsync(async check => check.Rules.RestrictsReading
+            ? await RememberAsync(check, use.Inputs, await check.FindDenialAsync(use))
+            : await check.FindDenialAsync(new DataUse(use.By, [], [.. use.OutputDatasets.Select(DataUse.Dataset)])),
+            ct, use.OutputDatasets.Any());
     }
 
     // A query has chosen its versions by now, so this also sees a closed source that a table has gained since the admission.
@@ -93,7 +95,8 @@ internal sealed class GrantedAccess(
     {
         var jobId = DataFlow.Current?.JobId;
         if (AccessContext.Current is not { IsOperator: false } context || context.Checked.ContainsKey((jobId, subject, privilege))) return;
-        Enforce(await DecideAsync(check => FindFileDenialAsync(check, Securables.KeyOf(subject), privilege, ct), ct));
+        Enforce(await DecideAsync(
+            check => FindFileDenialAsync(check, Securables.KeyOf(subject), privilege, ct), ct, ChangesTable(subject, privilege)));
         context.Checked[(jobId, subject, privilege)] = true;
     }
 
@@ -109,9 +112,11 @@ internal sealed class GrantedAccess(
         var denial = await DecideAsync(async check =>
             await FindFileDenialAsync(
                 check.In(check.Rules, await check.Graph.AtAsync(version, succession)), subject, Privilege.Select, ct), ct);
-        Enforce(denial is null || succession is null ? denial : $"Version {version.Version} of '{version.Name}' has its own sources, "
-            + $"and a grant does not open the columns and the closed data that a table had lost before. {denial}");
+        Enforce(denial is null || succession is null ? denial : $"Version {version.Version} of '{version.Name}' cannot be read. {denial}");
     }
+
+    public override async Task<DateTimeOffset> ReadableSinceAsync(string subject, CancellationToken ct) =>
+        await StartAsync(ct) is { Rules.HasGrants: true } check ? check.ReadableSince(await check.Graph.GetAsync(subject)) : default;
 
     public override async Task EnsureMayAlterAsync(string subject, CancellationToken ct) => Enforce(await DecideAsync(async check =>
     {
@@ -188,7 +193,7 @@ internal sealed class GrantedAccess(
             var moved = rules.On(node.Subject);
             // What leaves a closed schema stays closed.
             if (check.IsClosed(node) && (await check.Graph.SchemaOfAsync(newName)).Subject != node.Schema?.Subject)
-                moved = moved with { Owner = check.OwnerOf(node), IsClosed = true };
+                moved = moved with { Owner = check.OwnerOf(node), IsClosed = true, MovedAt = datasets.Value.Time.GetUtcNow() };
             var isSuperseded = !moved.IsClosed && rules.On(DataUse.Dataset(newName)).IsClosed;
             if (moved == AccessList.Open || isSuperseded) return rules;
             warnings = LostGrants(newName, rules, moved);
@@ -293,6 +298,9 @@ internal sealed class GrantedAccess(
         return denial;
     }
 
+    private static bool ChangesTable(string subject, Privilege privilege) =>
+        privilege > Privilege.Select && Securables.Of(subject)?.Type == SecurableType.Table;
+
     private static void Enforce(string? denial)
     {
         if (denial is not null) throw new DataPolicyException(Rule, denial);
@@ -338,20 +346,20 @@ internal sealed class GrantedAccess(
     }
 
     // Nothing is denied because of the cache: another instance may just have granted it.
-    private async Task<string?> DecideAsync(Func<AccessCheck, Task<string?>> findDenial, CancellationToken ct)
+    private async Task<string?> DecideAsync(Func<AccessCheck, Task<string?>> findDenial, CancellationToken ct, bool changesTable = false)
     {
-        if (await StartAsync(ct) is not { } check || await findDenial(check) is not { } denial) return null;
+        if (await StartAsync(ct, changesTable) is not { } check || await findDenial(check) is not { } denial) return null;
         var latest = await grants.ReadAsync(ct);
         var isCurrent = ReferenceEquals(latest, check.Rules) && !check.Graph.IsShared;
         return isCurrent ? denial : await findDenial(CheckFor(check.User, latest, ct));
     }
 
-    // Null if nothing can be denied to the current user.
-    private async Task<AccessCheck?> StartAsync(CancellationToken ct)
+    // Null if nothing can be denied to the current user. The change of another's table can be, even in an app without grants.
+    private async Task<AccessCheck?> StartAsync(CancellationToken ct, bool changesTable = false)
     {
         if (AccessContext.Current is not { IsOperator: false } context) return null;
         var rules = await grants.GetAsync(ct);
-        if (rules is { HasGrants: false, Copies.Count: 0 }) return null;
+        if (!rules.RestrictsReading && !changesTable) return null;
         if (await AccessContext.FindUserAsync(ct) is not { IsOperator: false } user) return null;
         return CheckFor(user, rules, ct, s_versions.TryGetValue(context, out var versions) ? documents.Shared.Get(versions, rules) : null);
     }

@@ -59,7 +59,7 @@ public sealed class GroupFunctions(IServiceProvider services)
                     throw Invalid($"'{member}' is not a member of group '{name}', so nothing was changed.");
             }
 
-            return rules with { Groups = rules.Groups.SetItem(name, [.. members]) };
+            return rules.WithMembers(name, members, services.GetRequiredService<TimeProvider>().GetUtcNow());
         }, cancellationToken);
         return Responses.Ok(new GroupView(name, [.. members]));
     }
@@ -75,7 +75,8 @@ public sealed class GroupFunctions(IServiceProvider services)
         CancellationToken cancellationToken)
     {
         await _grants.ChangeAsync(rules => rules.Groups.ContainsKey(name)
-            ? Task.FromResult((rules with { Groups = rules.Groups.Remove(name) }).Without(Grant.GroupPrefix + name))
+            ? Task.FromResult((rules.WithMembers(name, [], default) with { Groups = rules.Groups.Remove(name) })
+                .Without(Grant.GroupPrefix + name))
             : throw new NotFoundException("group", name, "/api/groups"), cancellationToken);
         return new NoContentResult();
     }

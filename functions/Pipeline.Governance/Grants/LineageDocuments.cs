@@ -27,7 +27,7 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
     public async Task<JobFacts?> FindJobAsync(string id, CancellationToken ct)
     {
         if (JobId.Fault(id) is not null || await store.FindAsync(JobFiles.Container, JobFiles.Spec(id), ct) is not { } spec) return null;
-        return new JobFacts(await UseOfAsync(spec, ct), await JobOwnerFile.FindAsync(store, id, ct));
+        return new JobFacts(await UseOfAsync(spec, ct), await JobOwnerFile.FindAsync(store, id, ct), spec.LastModified);
     }
 
     /// <summary>What the versions of a model, or a stream, read and write, oldest first. An unreadable document is null.</summary>
@@ -77,4 +77,5 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
 /// <summary>A job as grants see it.</summary>
 /// <param name="Use">What it reads and writes; null if its spec is no longer valid.</param>
 /// <param name="Submission">Who submitted it; null if no user did.</param>
-internal sealed record JobFacts(DataUse? Use, JobSubmission? Submission);
+/// <param name="StoredAt">When its spec was stored.</param>
+internal sealed record JobFacts(DataUse? Use, JobSubmission? Submission, DateTimeOffset StoredAt);

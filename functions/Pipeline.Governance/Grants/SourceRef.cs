@@ -30,6 +30,10 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
     [JsonIgnore]
     public string? UsedBy { get; init; }
 
+    /// <summary>For a job, the earliest time whose rows it may show; null for other readers.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? QuotedAt { get; init; }
+
     /// <summary>Only what has the name now.</summary>
     public static SourceRef Current(string subject) => new(subject, Since: DateTimeOffset.MaxValue) { Versions = VersionScope.Latest };
 

@@ -15,6 +15,9 @@ internal sealed record JobSubmission(Identity? Owner, DateTimeOffset At, IReadOn
 
     /// <inheritdoc cref="JobInput.Transaction"/>
     public JobTransaction? Transaction { get; init; }
+
+    /// <summary>Whether a view that it reads may have read an earlier version; null in the jobs of version 1.6.</summary>
+    public bool? ViewsTravelInTime { get; init; }
 }
 
 /// <summary>Stores a job's owner for its tasks and for grants, neither of which can read the orchestration's input.</summary>
@@ -25,7 +28,8 @@ internal static class JobOwnerFile
 
     /// <summary>Stores the current user and the transaction, if there is either.</summary>
     public static async Task WriteAsync(
-        IObjectStore store, string jobId, DataUse use, DateTimeOffset now, CancellationToken ct, JobTransaction? transaction = null)
+        IObjectStore store, string jobId, DataUse use, DateTimeOffset now, RelationCatalog? relations, CancellationToken ct,
+        JobTransaction? transaction = null)
     {
         var caller = Caller.Current;
         if (caller is null && transaction is null)
@@ -35,6 +39,7 @@ internal static class JobOwnerFile
         {
             RunsAs = Owner.OfCaller(),
             Transaction = transaction,
+            ViewsTravelInTime = use.ViewSources.Count > 0 && relations is not null && await HasPinnedViewAsync(relations, use, ct),
         };
         using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(submission, StoredJson.Options));
         try
@@ -60,5 +65,12 @@ internal static class JobOwnerFile
         {
             return null;
         }
+    }
+
+    private static async Task<bool> HasPinnedViewAsync(RelationCatalog relations, DataUse use, CancellationToken ct)
+    {
+        var names = use.InputDatasets.Where(name => ObjectName.IsSegment(name) && !ConnectedName.Is(name)).ToList();
+        return (await Concurrent.SelectAsync(names, name => relations.FindDefinitionAsync(name, ct), ct))
+            .Any(stored => stored is not null && TableVariants.MayNameVersion(stored.View.Query));
     }
 }

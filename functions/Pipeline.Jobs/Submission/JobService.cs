@@ -154,7 +154,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         var claiming = specs.AddAsync(id, spec, json, use, cancellationToken);
         if (!isNewId && !await claiming)
             throw JobExceptions.Exists(id);
-        await Task.WhenAll(claiming, JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken, spec.Find<JobTransaction>()));
+        var relations = (spec.Catalog ?? Datasets)?.Relations;
+        await Task.WhenAll(
+            claiming, JobOwnerFile.WriteAsync(store, id, use, now, relations, cancellationToken, spec.Find<JobTransaction>()));
         if (!await claiming)
             throw JobExceptions.Exists(id);
         await new JobDataAccess(this, store).MarkAsync(id, spec, cancellationToken);

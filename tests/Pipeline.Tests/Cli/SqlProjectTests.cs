@@ -107,7 +107,7 @@ public sealed class SqlProjectTests : IAsyncLifetime
     [Theory]
     [InlineData("drop table staged")]
     [InlineData("alter table staged rename to other")]
-    public async Task Statement_ThatDeletesHistory_NeedsTheOperatorRole(string sql)
+    public async Task Statement_ThatRemovesAnothersTable_IsDenied(string sql)
     {
         var key = (await _app.JsonAsync("users", "add", "anna", "--role", "submitter")).GetProperty("key").GetString()!;
         _app.Write("shop/staging/staged.sql", "create or replace table staged as select 1 as amount");
@@ -117,7 +117,7 @@ public sealed class SqlProjectTests : IAsyncLifetime
 
         var run = await _app.TryAsync("run", "shop", "--url", _app.Host.BaseAddress.ToString(), "--key", key);
 
-        Assert.Contains("needs the operator role", run.Error, StringComparison.Ordinal);
+        Assert.Contains("To drop or rename the table takes ALL", run.Error, StringComparison.Ordinal);
         await _app.RunAsync("run", "shop");
         Assert.DoesNotContain("staged", await _app.QueryAsync("show tables"), StringComparison.Ordinal);
     }

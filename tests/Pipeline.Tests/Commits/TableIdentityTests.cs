@@ -108,7 +108,7 @@ public sealed class TableIdentityTests(SharedCluster shared) : IClassFixture<Sha
         var readable = new List<string>();
         foreach (var table in tables)
         {
-            if (await shared.Analyst.TryAsync($"from {table}") is Reply.Failed denied) Assert.Contains("lacks SELECT", denied.Message);
+            if (await shared.Analyst.TryAsync($"from {table}") is Reply.Failed denied) Assert.Contains("access/grant", denied.Message);
             else readable.Add(table);
         }
 

@@ -12,6 +12,7 @@ public sealed class DerivedAccessTests(TeamApp app) : IClassFixture<TeamApp>
     {
         await CreateClosedAsync("hr", "roster");
         await SqlAsync("submitter", "create table tickets as select 0 as id, 0 as pay; create table backlog as from tickets");
+        await SqlAsync("submitter", "grant modify on tickets to public");
         var told = await SqlAsync("hr", "insert into tickets from roster; create table mixed as from tickets");
         await JobAsync("hr", "mixing", "from tickets");
         Assert.Matches("user:submitter.* can no longer read 'tickets'\\.", told);

@@ -97,7 +97,7 @@ public sealed class OwnerTests(TeamApp app) : IClassFixture<TeamApp>
     public async Task Schedule_OfADemotedOperator_PausesOnlyIfItNeedsThatRole()
     {
         await app.AddUserAsync("demoted", "operator");
-        await app.SendAsync("demoted", "POST jobs", Created, Yearly("drops", "drop table staff"));
+        await app.SendAsync("demoted", "POST jobs", Created, Yearly("drops", "drop table if exists scrap purge"));
         await app.SendAsync("demoted", "POST jobs", Created, Yearly("reads", "from staff"));
         await app.CliAsync("operator", "users", "role", "demoted", "submitter");
 

@@ -77,7 +77,7 @@ public sealed class OwnershipTests(TeamApp app) : IClassFixture<TeamApp>
     public async Task Write_ThatClosesItsTarget_NamesWhoLosesIt()
     {
         await AddUsersAsync("support", "personnel");
-        await SqlAsync("support", "create table tickets as select 1 as n");
+        await SqlAsync("support", "create table tickets as select 1 as n; grant modify on tickets to public");
         await SqlAsync("personnel", "create table roster as select 2 as n; revoke all on roster from public");
 
         var told = await SqlAsync("personnel", "insert into tickets from roster");

@@ -165,6 +165,9 @@ internal static class TableRules
         var protocol = before?.Protocol ?? new DeltaProtocol();
         if (before is null) settings[DeltaMetadata.OfPipeline] = "true";
         if (change.Creator is { } creator) settings[Creator] = creator;
+        // A plain folder keeps the rights that it had, and only its stream writes a live view.
+        if (before is null && !DeltaOperations.IsConversion(change.Operation) && change.StreamingView is null)
+            settings[WritesNeedGrant] = "true";
         if (before is not null) FormerColumns.Record(before, columns, settings);
         if (change.StreamingView is { } streaming) settings[StreamingViews.Setting] = StreamingViews.ToJson(streaming);
         if (change.StreamingView is not null) settings.Remove(ViewState.Setting);
@@ -208,6 +211,9 @@ internal static class TableRules
 
     /// <summary>The table property with the user who created the table.</summary>
     public const string Creator = "pipeline.creator";
+
+    /// <summary>The setting of a table that only its owner, its grantees and operators may change, even while all may read it.</summary>
+    public const string WritesNeedGrant = "pipeline.writesNeedGrant";
 
     /// <summary>Starts the id of the <c>txn</c> action that names the job which has created an empty table.</summary>
     public const string CreatedByJob = "pipeline.createdBy/";

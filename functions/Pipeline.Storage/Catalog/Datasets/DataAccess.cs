@@ -72,11 +72,15 @@ internal class DataAccess
     /// <summary>Checks that the user may open or write a file of a subject.</summary>
     public virtual ValueTask EnsureFileAsync(string subject, Privilege privilege, CancellationToken ct) => ValueTask.CompletedTask;
 
-    /// <summary>Checks the user's right to the sources of a version that was opened, which the latest one need not have.</summary>
+    /// <summary>Checks the user's right to a version that was opened, and to its sources, which the latest need not have.</summary>
     /// <param name="version">The version.</param>
     /// <param name="succession">Null unless time travel has asked for an earlier one.</param>
     /// <param name="ct">Cancels the work.</param>
     public virtual Task EnsureVersionAsync(DatasetSnapshot version, Succession? succession, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>From which time on the user may read the versions of a table; the default for all of them.</summary>
+    public virtual Task<DateTimeOffset> ReadableSinceAsync(string subject, CancellationToken ct) =>
+        Task.FromResult<DateTimeOffset>(default);
 
     /// <summary>Checks that the user may replace, rename or drop a subject, which takes ALL once it is closed.</summary>
     public virtual Task EnsureMayAlterAsync(string subject, CancellationToken ct) => Task.CompletedTask;

@@ -61,8 +61,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         }
 
         var versions = new List<DatasetVersionView>();
+        var first = await new VersionReader(this).FirstCoveredAsync(table, ct);
         await foreach (var (version, at, actions) in listing.Log.HistoryAsync(table, ct))
         {
+            if (version < first) break;
             var operation = actions.Select(a => a.CommitInfo?.Operation).FirstOrDefault(o => o is not null) ?? "";
             var added = actions.Select(a => a.Add).OfType<DeltaAdd>().ToList();
             // A load also discards the files that it has converted, which the table never had.

@@ -1,6 +1,6 @@
 namespace Pipeline.Storage;
 
-/// <summary>Opens rows that a table no longer has. They come with their own sources, on which the user's rights are checked.</summary>
+/// <summary>Opens rows that a table no longer has. The user needs a grant from their time, and the right to their sources.</summary>
 internal sealed class VersionReader(DatasetCatalog datasets)
 {
     /// <summary>A version that time travel or a restore asks for.</summary>
@@ -16,14 +16,31 @@ internal sealed class VersionReader(DatasetCatalog datasets)
 
     /// <summary>The files that were added after a version. Those that a compaction has merged may have been replaced since.</summary>
     /// <exception cref="DataPolicyException">The user may not read them.</exception>
+    /// <exception cref="UntrackedRowsException">They may have rows that were deleted before the user's grant.</exception>
     public async Task<DatasetSnapshot> OpenAddedAsync(DeltaSnapshot latest, long after, IReadOnlyList<DeltaAdd> files, CancellationToken ct)
     {
         var rows = DatasetCatalog.SnapshotOf(latest, files);
-        if (TableLineage.Of(latest.Metadata).Revision > after && !files.All(file => latest.Files.ContainsKey(file.Key)))
-            rows = WithAllSources(rows, latest);
+        var hasLeft = !files.All(file => latest.Files.ContainsKey(file.Key));
+        if (hasLeft && TableLineage.Of(latest.Metadata).Revision > after) rows = WithAllSources(rows, latest);
         await datasets.Access.EnsureVersionAsync(rows, null, ct);
+        for (var version = hasLeft ? await FirstCoveredAsync(latest, ct) : 0; version > after + 1; version--)
+        {
+            if (await datasets.Log.CommitAtAsync(latest, version, ct) is not { Removed.Count: 0 })
+                throw new UntrackedRowsException($"version {version} removed rows before you were granted the table");
+        }
+
         return rows;
     }
+
+    /// <summary>The first version that the user's grants cover.</summary>
+    public async Task<long> FirstCoveredAsync(DeltaSnapshot latest, CancellationToken ct) =>
+        await datasets.Access.ReadableSinceAsync(DataUse.Dataset(latest.Dataset), ct) is var since && since == default ? 0
+            : await datasets.Log.VersionAtAsync(latest, since.AddTicks(-1), ct);
+
+    /// <summary>Whether they cover one version. That reads at most one commit.</summary>
+    public async Task<bool> IsCoveredAsync(DeltaSnapshot latest, long version, CancellationToken ct) => version >= latest.Version
+        || (await datasets.Access.ReadableSinceAsync(DataUse.Dataset(latest.Dataset), ct) is var since
+            && (since == default || (await datasets.Log.CommitAtAsync(latest, version + 1, ct))?.At >= since));
 
     /// <summary>A version with the sources that count for it.</summary>
     public static DatasetSnapshot RowsOf(DeltaSnapshot past, DeltaSnapshot latest)
@@ -39,14 +56,10 @@ internal sealed class VersionReader(DatasetCatalog datasets)
     public static async Task<Succession?> FindSuccessionAsync(DeltaLog log, DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
     {
         if (past.Version == latest.Version) return null;
-        var at = (await log.CommitAtAsync(past, past.Version + 1, ct))?.At ?? past.CommittedAt;
-        var lost = past.Columns.ExceptBy(latest.Columns.Select(one => one.Name), one => one.Name, StringComparer.OrdinalIgnoreCase);
-        var isOfAnotherTable = TableLineage.Of(past.Metadata).FollowsVersion != TableLineage.Of(latest.Metadata).FollowsVersion;
-        return new Succession(at, lost.Any() || isOfAnotherTable);
+        return new Succession((await log.CommitAtAsync(past, past.Version + 1, ct))?.At ?? past.CommittedAt);
     }
 }
 
 /// <summary>The end of a version as the latest.</summary>
 /// <param name="At">When the next one was committed.</param>
-/// <param name="HasDroppedColumns">Whether it has columns that the table lacks now. All those of a predecessor count so.</param>
-internal sealed record Succession(DateTimeOffset At, bool HasDroppedColumns);
+internal sealed record Succession(DateTimeOffset At);

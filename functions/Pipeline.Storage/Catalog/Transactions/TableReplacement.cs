@@ -10,6 +10,8 @@ internal static class TableReplacement
     private static readonly string[] s_ofLog =
         ["delta.enableChangeDataFeed", "delta.logRetentionDuration", "delta.deletedFileRetentionDuration", "delta.enableExpiredLogCleanup"];
 
+    private static readonly string[] s_ofRights = [TableRules.Creator, TableRules.WritesNeedGrant];
+
     /// <summary>The actions that create a table, changed so that they continue the log of a committed one.</summary>
     public static List<DeltaAction> Continue(DeltaSnapshot old, IReadOnlyList<DeltaAction> actions, RenameOrigin? origin)
     {
@@ -28,8 +30,8 @@ internal static class TableReplacement
         };
         foreach (var (name, value) in old.Metadata.Configuration.IntersectBy(s_ofLog, setting => setting.Key)) settings.TryAdd(name, value);
         FormerColumns.Record(old, created.Columns, settings);
-        settings.Remove(TableRules.Creator);
-        if (TableRules.CreatorOf(old) is { } creator) settings[TableRules.Creator] = creator;
+        foreach (var name in s_ofRights) settings.Remove(name);
+        foreach (var (name, value) in old.Metadata.Configuration.IntersectBy(s_ofRights, setting => setting.Key)) settings[name] = value;
         var hasOldRows = own.Sources.Any(source => source.Id == TableLineage.IdOf(old.Metadata));
         var untracked = FileRecords.Of(hasOldRows ? old : null).Values.Select(file => file with { IsUntracked = true });
         var records = FileRecords.Of(created).Values.UnionBy(untracked, file => file.Name);

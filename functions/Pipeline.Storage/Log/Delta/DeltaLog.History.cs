@@ -45,6 +45,10 @@ internal sealed partial class DeltaLog
         }
     }
 
+    /// <summary>The version that was the latest at a time. If that is not retained, the number before the earliest that is.</summary>
+    public async Task<long> VersionAtAsync(DeltaSnapshot latest, DateTimeOffset at, CancellationToken ct) =>
+        latest.CommittedAt <= at ? latest.Version : await VersionAtAsync(latest, await FirstVersionAsync(latest, ct), at, ct);
+
     /// <summary>The earliest version that can be read.</summary>
     public async Task<long> FirstVersionAsync(DeltaSnapshot table, CancellationToken ct) =>
         await FirstVersionAsync(table, await ListAsync(table, ct), ct);

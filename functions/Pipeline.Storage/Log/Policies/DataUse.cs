@@ -23,6 +23,9 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>Whether the caller receives the rows as a file.</summary>
     internal bool IsDownload { get; init; }
 
+    /// <summary>Whether it may read an earlier version of an input.</summary>
+    internal bool TravelsInTime { get; init; }
+
     /// <summary>The inputs that only plain views read, with the rights of their owners.</summary>
     internal IReadOnlyList<string> ViewSources { get; init; } = [];
 

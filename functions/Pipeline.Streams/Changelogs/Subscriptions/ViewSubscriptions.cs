@@ -34,6 +34,7 @@ internal sealed class ViewSubscriptions(
             var published = signals.NextAsync(view);
             var head = await FindHeadAsync(view, ct);
             await AdmitAsync(view, ct);
+            if (ReferenceEquals(cursor, request.Cursor)) cursor = await CoveredAsync(cursor, head, ct);
             var columns = ColumnsOf(head);
             var page = await ReadAsync(head, columns, cursor, request, ct);
             isReset |= page.IsReset;
@@ -81,6 +82,7 @@ internal sealed class ViewSubscriptions(
             await guard.EnsureReadableAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(view), ct);
         await datasets.Access.EnsureVersionAsync(shared.Dataset, null, ct);
         await AdmitAsync(view, ct);
+        request = request with { Cursor = await CoveredAsync(request.Cursor, head, ct) };
         var changes = await shared.GetPageAsync(request, async () =>
         {
             var columns = ColumnsOf(head);
@@ -100,6 +102,14 @@ internal sealed class ViewSubscriptions(
         // The rows may come from the changelog alone, which the grants of the table's files do not guard.
         await DataAccess.Of(datasets.Store).EnsureAsync(DataUse.Dataset(view), Privilege.Select, ct);
         await followers.SubscribeAsync(StreamingViews.StreamOf(view), ct);
+    }
+
+    // Null for a cursor from before the user's grant, so that they start again with the current rows.
+    private async Task<ChangeCursor?> CoveredAsync(ChangeCursor? cursor, ViewHead head, CancellationToken ct)
+    {
+        if (cursor is null || cursor.To.Version == ViewPosition.NoRows) return cursor;
+        var earliest = cursor.From.Version == ViewPosition.NoRows ? cursor.To : cursor.From;
+        return await new VersionReader(datasets).IsCoveredAsync(head.Table, earliest.Version, ct) ? cursor : null;
     }
 
     private static IReadOnlyList<ColumnSchema> ColumnsOf(ViewHead head) => DatasetCatalog.SnapshotOf(head.Table, []).Table("view").Columns;

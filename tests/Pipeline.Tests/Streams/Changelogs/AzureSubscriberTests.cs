@@ -34,6 +34,11 @@ public sealed class AzureSubscriberTests
             Assert.Equal(["first", "second"], first.Inserted.Concat(second.Inserted).Select(row => row[0].GetString()));
             Assert.Equal((false, 0, second.Cursor), (quiet.Reset, quiet.Inserted.Count + quiet.Deleted.Count, quiet.Cursor));
             Assert.InRange(quiet.RetryAfterSeconds!.Value, 0.001, 25);
+
+            await app.RunAsync("grant select on seen to analyst");
+            app.Cluster.ExpireCaches();
+            var again = await app.Cluster.Hosts[1].SendAsync(HttpMethod.Get, $"datasets/seen/changes?cursor={first.Cursor}", key: analyst);
+            Assert.Contains("\"reset\":true", again.Body);
         }
         finally
         {

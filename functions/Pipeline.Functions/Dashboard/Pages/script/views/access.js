@@ -56,7 +56,7 @@ export default async (root, context, { id }) => {
     h("td", {}, mayGrant && grant.grantor && h("button", { type: "button", onclick: act(() => revoke(grant)) }, "Revoke")));
 
   const drawGrants = all => morph(grants, [all.length > 0 ? table("Grants", grantColumns, all.map(grantRow))
-    : h("p", { class: "body hint" }, "No grants. An object without any is open to every user.")]);
+    : h("p", { class: "body hint" }, "No grants. Every user can read an object without any.")]);
 
   const memberRow = (group, member) => h("tr", { key: `${group}/${member}` },
     h("td", {}, h("b", {}, group)), h("td", { class: "wrap" }, member ?? "No members"),

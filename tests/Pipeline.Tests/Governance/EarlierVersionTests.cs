@@ -1,0 +1,120 @@
+using System.Text.Json.Nodes;
+using Pipeline.Storage;
+using Pipeline.Tests.InProcess;
+
+namespace Pipeline.Tests.Governance;
+
+/// <summary>No way leads a grantee to the rows that a table had lost before the grant.</summary>
+[Trait("Tier", "Full")]
+public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<SharedCluster>
+{
+    private readonly TestCluster _cluster = shared.Cluster;
+    private readonly ClusterSession _owner = new(shared.Cluster);
+
+    [Fact]
+    public async Task Grantee_EvenOfAll_GetsABlankedValueByNoWay()
+    {
+        var (guest, key) = await AddUserAsync("guest");
+        await _owner.RunAsync("create table staff as select 5200 pay", "revoke all on staff from public");
+        var before = await _owner.RunJobAsync("from staff");
+        var then = $"{_cluster.Clock.GetUtcNow():O}";
+        await _owner.RunAsync("update staff set pay = 0", "grant all on staff to guest", "update staff set pay = 1");
+        await _owner.RunAsync("create view pinned as from staff at (version => 0)");
+        string[] jobs =
+            [before.Id, (await _owner.RunJobAsync("from staff at (version => 0)")).Id, (await _owner.RunJobAsync("from pinned")).Id];
+        var after = await _owner.RunJobAsync("from staff");
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0", await guest.RunAsync("from staff at (version => 1)"));
+        Assert.Equal("1", Assert.IsType<Reply.Done>(await guest.SendAsync(HttpMethod.Get, $"jobs/{after.Id}/result")).Rows);
+        foreach (var sql in (string[])[
+            "from staff at (version => 0)", $"from staff at (timestamp => '{then}')", "from pinned",
+            "create table loot as from staff at (version => 0)", "copy (from staff at (version => 0)) to 'lake:loot.csv'"])
+            AssertIsDenied(await guest.TryAsync(sql));
+        AssertIsDenied(await guest.SendAsync(HttpMethod.Post, "query?format=csv", "from staff at (version => 0)"));
+        AssertIsDenied(await guest.SendAsync(HttpMethod.Post, "jobs", """
+            { "kind": "batch", "name": "j", "query": "from t", "tables": { "t": { "dataset": "staff", "version": 0 } } }
+            """));
+        AssertIsDenied(await guest.SendAsync(HttpMethod.Post, "datasets/staff/restore?version=0"));
+        foreach (var job in jobs) AssertIsDenied(await guest.SendAsync(HttpMethod.Get, $"jobs/{job}/result"));
+        Assert.Equal(2, JsonNode.Parse((await _cluster.AnyHost().SendAsync(HttpMethod.Get, "datasets/staff/history", null, key)).Body)!
+            .AsArray().Count);
+
+        await _owner.RunAsync("grant select on pinned to guest");
+        Assert.Equal("5200", await guest.RunAsync("from pinned"));
+    }
+
+    [Fact]
+    public async Task Table_ThatMovesToAGrantedSchema_OpensNoEarlierVersion()
+    {
+        await _owner.RunAsync(
+            "create schema shown", "grant select on schema shown to analyst", "create table draft as select 7 n",
+            "revoke all on draft from public", "update draft set n = 0", "alter table draft set schema shown");
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0", await shared.Analyst.RunAsync("from shown.draft"));
+        AssertIsDenied(await shared.Analyst.TryAsync("from shown.draft at (version => 0)"));
+    }
+
+    [Fact]
+    public async Task ListOfFiles_LeavesOutThoseThatWereRemovedBeforeTheGrant()
+    {
+        const string Files = "select file_name from information_schema.files where table_name = 'cases'";
+        await _owner.RunAsync("create table cases (n bigint)");
+        foreach (var name in (string[])["ada", "bo"])
+        {
+            Assert.IsType<Reply.Done>(await _owner.SendAsync(HttpMethod.Put, $"datasets/cases/files/{name}.csv", $"n\n{name.Length}\n"));
+            Assert.IsType<Reply.Done>(await _owner.SendAsync(HttpMethod.Post, "datasets/cases/complete"));
+        }
+
+        Assert.IsType<Reply.Done>(await _owner.SendAsync(HttpMethod.Delete, "datasets/cases/files/ada.csv"));
+        await _owner.RunAsync("grant select on cases to analyst");
+        _cluster.ExpireCaches();
+
+        Assert.Equal(("ada.csv bo.csv", "bo.csv"), (await _owner.RunAsync(Files), await shared.Analyst.RunAsync(Files)));
+    }
+
+    [Fact]
+    public async Task IncrementalJob_GetsNoRowThatWasDeletedWhileItsUserHadNoGrant()
+    {
+        const string Job = """
+            { "kind": "batch", "name": "follow", "query": "from t", "tables": { "t": { "dataset": "feed", "incremental": true } },
+              "output": { "dataset": "followed", "mode": "append" } }
+            """;
+        var (follower, _) = await AddUserAsync("follower");
+        await _owner.RunAsync("create table feed as select 1 n");
+        Assert.IsType<Reply.Done>(await follower.SendAsync(HttpMethod.Post, "jobs", Job));
+        await _owner.RunAsync(
+            "revoke all on feed from public", "insert into feed values (2), (666)", "optimize feed", "delete from feed where n = 666",
+            "grant select on feed to follower");
+        _cluster.ExpireCaches();
+
+        Assert.Contains("granted", Assert.IsType<Reply.Failed>(await follower.SendAsync(HttpMethod.Post, "jobs", Job)).Message);
+    }
+
+    [Fact]
+    public async Task Grant_ThatAReleaseStoredWithoutATime_CoversTheVersionsFromTheLastChangeOfGrants()
+    {
+        await _owner.RunAsync("create table old as select 7 n", "update old set n = 0", "grant select on old to analyst");
+        var store = _cluster.Storage.Objects;
+        var rules = JsonNode.Parse(await store.ReadAllAsync(UserStore.Container, "grants.json", default))!;
+        Assert.True(rules["objects"]!["datasets/old"]!["grants"]![0]!.AsObject().Remove("since"));
+        _cluster.ExpireCaches();
+        await store.WriteJsonAsync(UserStore.Container, "grants.json", rules, StoredJson.Options, default);
+        _cluster.ExpireCaches();
+
+        await _owner.RunAsync("update old set n = 1", "create table unrelated (n int)", "grant select on unrelated to analyst");
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0", await shared.Analyst.RunAsync("from old at (version => 1)"));
+        AssertIsDenied(await shared.Analyst.TryAsync("from old at (version => 0)"));
+    }
+
+    private static void AssertIsDenied(Reply reply) => Assert.Contains("from the grant on", Assert.IsType<Reply.Failed>(reply).Message);
+
+    private async Task<(ClusterSession Session, string Key)> AddUserAsync(string name)
+    {
+        var key = await _cluster.AddUserAsync(name, "submitter");
+        return (new ClusterSession(_cluster, key), key);
+    }
+}
