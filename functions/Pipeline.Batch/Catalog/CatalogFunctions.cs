@@ -26,11 +26,7 @@ public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries quer
         var session = (string?)request.Query[SqlSession.IdField];
         if (session is not null && !SqlSession.IsId(session))
             throw new SpecException("", "'session' must be 32 hex digits.", ProblemTypes.InvalidRequest);
-        var id = (string?)request.Query[QueryTransaction.Field];
-        if (id is not null && !TransactionId.IsValid(id))
-            throw new SpecException("", "'transaction' must be 16 hex digits.", ProblemTypes.InvalidRequest);
-        var transaction = id is null ? null : await QueryTransaction.OpenAsync(request.HttpContext, id, cancellationToken);
-        var reader = _catalog.In(transaction?.BeginReading());
+        var reader = await ReaderAsync(request, cancellationToken);
         return Responses.Ok(await reader.ListAsync(new SqlSession(Id: session), request.Query["table"], cancellationToken));
     }
 
@@ -58,8 +54,18 @@ public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries quer
     /// <summary>Lists the SQL schemas.</summary>
     [Function("GetCatalogSchemas")]
     [RequiresRole(Role.Analyst)]
+    [Query(QueryTransaction.Field, "Lists them as this transaction sees them.")]
     [Answers(200, typeof(IReadOnlyList<CatalogSchema>))]
     public async Task<IActionResult> ListSchemasAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/catalog/schemas")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.Ok(await _catalog.SchemasAsync(cancellationToken));
+        CancellationToken cancellationToken) =>
+        Responses.Ok(await (await ReaderAsync(request, cancellationToken)).SchemasAsync(cancellationToken));
+
+    private async Task<CatalogReader> ReaderAsync(HttpRequest request, CancellationToken ct)
+    {
+        var id = (string?)request.Query[QueryTransaction.Field];
+        if (id is not null && !TransactionId.IsValid(id))
+            throw new SpecException("", "'transaction' must be 16 hex digits.", ProblemTypes.InvalidRequest);
+        return _catalog.In(id is null ? null : (await QueryTransaction.OpenAsync(request.HttpContext, id, ct)).BeginReading());
+    }
 }

@@ -13,8 +13,6 @@ internal sealed class ExportHandler(CopyStatement copy) : StatementHandler
     // DuckDB rejects anything but a query in its place.
     private QueryHandler Query => field ??= For(StatementParser.Classify(copy.Query)) as QueryHandler ?? QueryHandler.Instance;
 
-    public override TransactionMode TransactionMode => TransactionMode.Reads;
-
     public override string CommandOf(BatchSpec spec) => "COPY";
 
     public override BatchSpec Bind(BatchSpec spec, IReadOnlyList<KeyValuePair<string, JsonElement>> parameters, List<SpecFault> faults) =>

@@ -12,6 +12,8 @@ internal sealed class FlushHandler(FlushStatement flush) : WriteHandler(flush)
     public static IReadOnlyList<StatementForm> Forms =>
         [new("FLUSH", "Waits until live views and sinks have the events that were sent so far.", Pages.Flush)];
 
+    public override TransactionMode TransactionMode => TransactionMode.Reads;
+
     public override string CommandOf(BatchSpec spec) => _flush.Operation;
 
     public override string WhyOperator(BatchSpec spec) =>

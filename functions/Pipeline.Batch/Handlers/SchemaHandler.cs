@@ -18,6 +18,8 @@ internal sealed class SchemaHandler(SchemaStatement statement) : WriteHandler(st
         new("DISCARD TEMP", "Drops the temporary tables of a session.", Pages.TemporaryTables),
     ];
 
+    public override TransactionMode TransactionMode => TransactionMode.Stages;
+
     public override string CommandOf(BatchSpec spec) => $"{_statement.Operation} {_statement.Schema}";
 
     public override string? WhyOperator(BatchSpec spec) =>

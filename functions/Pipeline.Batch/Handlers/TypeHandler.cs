@@ -16,6 +16,8 @@ internal sealed class TypeHandler(TypeStatement statement) : WriteHandler(statem
         new("DROP POSTGRES TYPE public.year", "Stands for DROP DOMAIN and DROP TYPE there.", Pages.Types),
     ];
 
+    public override TransactionMode TransactionMode => TransactionMode.Stages;
+
     public override string CommandOf(BatchSpec spec) => _statement.Operation;
 
     public override DataUse UseOf(BatchSpec spec, DataUse use) => use with { IsPrivate = true };

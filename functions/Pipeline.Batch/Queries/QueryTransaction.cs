@@ -92,27 +92,31 @@ internal sealed class QueryTransaction
     /// <param name="check">Checks it without running it.</param>
     /// <param name="submit">Submits it with an id and a transaction, or with neither.</param>
     /// <param name="ct">Cancels the work.</param>
-    /// <exception cref="StorageException">It can only run after a COMMIT.</exception>
+    /// <exception cref="StorageException">No rollback could undo it.</exception>
     public async Task<(string Id, string Kind)> SubmitAsync(
         BatchSpec spec, DataUse use, Func<Task> check, Func<string?, JobTransaction?, Task<(string Id, string Kind)>> submit,
         CancellationToken ct)
     {
-        var mode = await new StagingRules(Publisher, _record).AdmitAsync(spec, use, check, ct);
-        if (mode == TransactionMode.Outside || (mode == TransactionMode.Reads && !LocksReads && _record is { Tables: [], Grants: [] }))
+        var rules = new StagingRules(Publisher, _record);
+        await rules.AdmitAsync(spec, use, check, ct);
+        var changes = spec.Handler.TransactionMode == TransactionMode.Stages;
+        if (!changes && !LocksReads && !_record.HasChanges())
         {
             AccessContext.Current?.Transaction = null;
             return await submit(null, null);
         }
 
-        var stages = mode == TransactionMode.Stages;
         var id = JobId.New(_publisher.Datasets.Time.GetUtcNow());
         var begins = IsNew;
+        var temporary = await rules.FindNewTemporaryAsync(spec, ct);
         await LockReadsAsync(Publisher.Datasets.Relations, spec, ct);
-        await Transactions.StartJobAsync(await new StagingRules(Publisher, _record).LockAsync(spec, ct), id, ct);
+        var record = await new StagingRules(Publisher, _record).LockAsync(spec, ct);
+        if (temporary is not null) record = record with { Temporaries = [.. record.Temporaries, temporary] };
+        await Transactions.StartJobAsync(record, id, ct);
         try
         {
-            var job = await submit(id, new JobTransaction(_record.Id, stages));
-            if (stages) _context.Response.Headers[Header] = _record.Id;
+            var job = await submit(id, new JobTransaction(_record.Id, Stages: changes && temporary is null));
+            if (changes) _context.Response.Headers[Header] = _record.Id;
             return job;
         }
         catch when (begins)

@@ -67,8 +67,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, 
         {
             if (statement is not (null or TransactionStatement.LockTables) && record.ControlledStep != record.Step)
                 record = await new TransactionHandler(publisher, record with { ControlledStep = record.Step }).ApplyAsync(statement, ct);
-            var mode = await new StagingRules(publisher, record).AdmitAsync(read, Use(spec, ""), () => Task.CompletedTask, ct);
-            if (mode == TransactionMode.Outside) return mode;
+            await new StagingRules(publisher, record).AdmitAsync(read, Use(spec, ""), () => Task.CompletedTask, ct);
             record = await publisher.Tables.Transactions.RebaseAsync(record, ct);
             if (record.LocksReads || statement is TransactionStatement.LockTables)
                 record = await new StagingRules(publisher, record).LockReadsAsync(publisher.Datasets.Relations, read, ct);

@@ -54,18 +54,20 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
     public async Task RunAsync(SchemaCommand command, CancellationToken ct)
     {
         var statement = command.Statement;
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelDrops, CancellationToken = ct };
+        // A transaction has one record for all its commits.
+        var options = new ParallelOptions { MaxDegreeOfParallelism = tables.Staging is null ? ParallelDrops : 1, CancellationToken = ct };
         await Parallel.ForEachAsync(command.Members, options,
             async (member, token) => await new RelationDrop(datasets, tables, member).TryRunAsync(token));
         await (statement.Operation switch
         {
-            SchemaStatement.Create => datasets.Schemas.CreateAsync(statement.Schema, command.Owner, ct),
+            SchemaStatement.Create => datasets.Schemas.CreateAsync(new StoredSchema(statement.Schema) { Owner = command.Owner }, ct),
             SchemaStatement.Drop => datasets.Schemas.DeleteAsync(statement.Schema, ct),
             _ => datasets.Schemas.ChangeAsync(statement.Schema, schema => schema with { Comment = statement.Comment }, ct),
         });
     }
 
-    private async Task<List<Relation>> ListMembersAsync(string schema, CancellationToken ct)
+    /// <summary>The tables and views of a schema.</summary>
+    public async Task<List<Relation>> ListMembersAsync(string schema, CancellationToken ct)
     {
         var names = await datasets.Relations.ListNamesAsync(SchemaNames.IsTemporary(schema) ? $"{schema}." : "", ct);
         return await datasets.Relations.ListAsync(names.FindAll(name => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", schema)), ct);

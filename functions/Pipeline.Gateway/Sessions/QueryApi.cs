@@ -97,8 +97,11 @@ internal sealed class QueryApi : IDisposable
         return await ReadAsync<List<CatalogTable>>(SendAsync($"api/catalog?{string.Join('&', query)}".TrimEnd('?'), null, ct), ct);
     }
 
-    public async Task<IReadOnlyList<CatalogSchema>> ListSchemasAsync(CancellationToken ct) =>
-        KnowsSessions ? await ReadAsync<List<CatalogSchema>>(SendAsync("api/catalog/schemas", null, ct), ct) : [new("public", null)];
+    public async Task<IReadOnlyList<CatalogSchema>> ListSchemasAsync(CancellationToken ct)
+    {
+        var path = Transaction is null ? "api/catalog/schemas" : $"api/catalog/schemas?transaction={Transaction}";
+        return KnowsSessions ? await ReadAsync<List<CatalogSchema>>(SendAsync(path, null, ct), ct) : [new("public", null)];
+    }
 
     /// <summary>The privileges of the session's user, or of all.</summary>
     public async Task<IReadOnlyList<UserPrivileges>> ListPrivilegesAsync(bool ofAll, CancellationToken ct)

@@ -25,6 +25,9 @@ internal static class SessionCommands
             case "RESET":
                 session.Settings.Set(sql.Has("TIME", "ZONE") ? "TimeZone" : name, null);
                 break;
+            case "DISCARD" when name is "all" or "temp" or "temporary" && session.Transaction is { Status: not 'I' } or { Staged: > 0 }:
+                throw new PgException(
+                    SqlState.ActiveTransaction, "A rollback could not undo DISCARD. Run it after the COMMIT, or use DROP TABLE.");
             case "DISCARD" when name == "all":
                 session.Statements.Clear();
                 session.ClosePortals(keepsHeld: false);

@@ -1,8 +1,8 @@
 namespace Pipeline.Gateway;
 
 /// <summary>
-/// A client's transaction: from BEGIN to its end, or the statements up to one Sync. The app stages what it can, and this counts the others,
-/// which a rollback cannot undo. As in PostgreSQL, no statement runs between an error and the end of the transaction.
+/// A client's transaction: from BEGIN to its end, or the statements up to one Sync. The app stages a change or refuses it. With autocommit
+/// or an app before 1.7, some commit at once, and this counts them. As in PostgreSQL, no statement runs between an error and the end.
 /// </summary>
 internal sealed class Transaction(QueryApi api, SessionSettings settings)
 {
@@ -48,7 +48,18 @@ internal sealed class Transaction(QueryApi api, SessionSettings settings)
     /// <param name="ct">Cancels it.</param>
     public async Task<IReadOnlyDictionary<string, long>> WriteAsync(AppSql sql, bool lasts, CancellationToken ct)
     {
-        var counts = await RunAsync(mayBegin: Status != 'I' || HasMoreStatements, () => api.WriteAsync(sql, ct));
+        var isAlone = Status == 'I' && !HasMoreStatements && api.Transaction is null;
+        IReadOnlyDictionary<string, long> counts;
+        try
+        {
+            counts = await RunAsync(mayBegin: !isAlone, () => api.WriteAsync(sql, ct));
+        }
+        catch (PgException e) when (isAlone && settings.HigherIsolation is not null && e.State == SqlState.ActiveTransaction)
+        {
+            // Only the session's isolation level has put it into a transaction.
+            counts = await api.WriteAsync(sql with { IsOutsideTransaction = true }, ct);
+        }
+
         if (api.WasStaged) Staged++;
         else if (lasts) _committed++;
         if (!api.WasStaged && lasts && api.HasTransactions && Status == 'T')

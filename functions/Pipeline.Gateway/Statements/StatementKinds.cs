@@ -27,7 +27,8 @@ internal static class StatementKinds
         sql.Word(0) is "CREATE" or "ALTER" && (ObjectOf(sql) != "TABLE" || !IsCreateAs(sql));
 
     /// <summary>Whether the app only checks it, and warns that it has no effect.</summary>
-    public static bool HasNoEffect(SqlTokenList sql) => sql.Word(0) is "ANALYZE" or "ANALYSE" || sql.Word(1) is "INDEX" or "SEQUENCE";
+    public static bool HasNoEffect(SqlTokenList sql) =>
+        sql.Word(0) is "ANALYZE" or "ANALYSE" or "FLUSH" || sql.Word(1) is "INDEX" or "SEQUENCE";
 
     public static bool DefinesPlainView(SqlTokenList sql) => sql.Word(0) == "CREATE" && ObjectOf(sql) == "VIEW";
 

@@ -176,7 +176,7 @@ internal sealed class AccessGraph(
     {
         if (SchemaNames.IsPublic(name)) return new AccessNode(DataUse.Schema(SchemaNames.Public));
         if (_current.TryGetValue(DataUse.Schema(name), out var known)) return known;
-        var stored = await new SchemaFiles(documents.Store).FindAsync(name, ct);
+        var stored = await new SchemaFiles(documents.Store, log).FindAsync(name, ct);
         var node = new AccessNode(DataUse.Schema(stored?.Name ?? name)) { IsMissing = stored is null, Creator = IdentityOf(stored?.Owner) };
         return _current.GetOrAdd(DataUse.Schema(name), node);
     }

@@ -56,7 +56,7 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
     /// <summary>The schemas, tables and views that a user has created.</summary>
     public async Task<IEnumerable<string>> ListCreatedByAsync(Identity user, CancellationToken ct, OpenTransaction? transaction = null)
     {
-        var schemas = (await new SchemaFiles(store).ListAsync(ct)).Where(schema => user.Is(schema.Owner));
+        var schemas = (await new SchemaFiles(store, Log.In(transaction)).ListAsync(ct)).Where(schema => user.Is(schema.Owner));
         var created = (await new RelationCatalog(store, Log.In(transaction)).ListAsync("", ct))
             .Where(one => user.Is(one.Table is { } table ? TableRules.CreatorOf(table) : one.View?.Creator?.Name));
         return schemas.Select(schema => DataUse.Schema(schema.Name)).Concat(created.Select(one => DataUse.Dataset(one.Name)));

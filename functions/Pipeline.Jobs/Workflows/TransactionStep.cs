@@ -38,7 +38,7 @@ internal sealed record TransactionStep(ScriptBlock Block, string? Control = null
         foreach (var (index, step) in steps.Index())
         {
             if (Of(step) is not { } own || !undone.Contains(own.Block)) continue;
-            // What was not staged stands, so the next statement must wait for the one before it.
+            // What version 1.6 or earlier did not stage stands, so the next statement must wait for the one before it.
             if (step.ReusedJob is { } job && (ReleasedTransactionStep.Parse(step.Name)?.Mode == TransactionMode.Outside
                 || await store.FindAsync(JobFiles.Container, WorkflowFiles.Unstaged(job), ct) is not null))
                 continue;

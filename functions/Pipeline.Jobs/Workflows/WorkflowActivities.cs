@@ -70,10 +70,8 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 var (spec, json) = await jobs.ExpandAsync(sent, token, isStep: true);
                 attempt.Owner?.ToCaller().Enter();
                 AccessContext.Current?.Transaction = open;
-                var transaction = staged is null ? null : await JoinAsync(staged, record!, id, spec, token);
+                var transaction = staged is null ? null : await JoinAsync(staged, record!, spec, token);
                 var use = await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
-                if (staged is not null && transaction is null)
-                    await WorkflowFiles.WriteAsync(store, WorkflowFiles.Unstaged(id), true, token);
                 return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name)
                 {
                     Priority = spec.Priority,
@@ -126,18 +124,10 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
         return await step.StartAsync(new TransactionStore(store, time), attempt, job, isFirst, ct);
     }
 
-    // Returns null for a statement that commits by itself.
-    private async Task<JobTransaction?> JoinAsync(
-        TransactionStep step, TransactionRecord record, string job, JobSpec spec, CancellationToken ct)
+    private async Task<JobTransaction> JoinAsync(TransactionStep step, TransactionRecord record, JobSpec spec, CancellationToken ct)
     {
         var kind = jobs.KindOf(spec) as ITransactionalJobKind ?? throw new SpecException("/kind", "Only SQL can be part of a transaction.");
         var mode = await kind.PrepareAsync(spec, record, step.Control, ct);
-        if (mode == TransactionMode.Outside)
-        {
-            return JobTransaction.OfReleasedJob(job) is null ? null
-                : throw new SpecException("/query", "This statement cannot be rolled back. Put it after the COMMIT.");
-        }
-
         var transaction = new JobTransaction(record.Id, Stages: mode == TransactionMode.Stages);
         spec.Keep(transaction);
         return transaction;

@@ -79,7 +79,7 @@ internal static class WorkflowFiles
     /// <summary>The <see cref="WorkflowShape"/>.</summary>
     public static string Shape(string id) => $"{id}/steps.json";
 
-    /// <summary>Marks the job of a transaction's statement that commits by itself.</summary>
+    /// <summary>Up to version 1.6, marked the job of a transaction's statement that committed by itself.</summary>
     public static string Unstaged(string job) => $"{job}/unstaged.json";
 
     /// <summary>The <see cref="Resumption"/>, if there is one.</summary>

@@ -22,7 +22,7 @@ internal static partial class TableVariants
     private const string FileFunction = "input_file_name";
 
     /// <summary>Whether a statement may have an <c>AT</c> clause. It does not parse the statement.</summary>
-    public static bool MayNameVersion(string sql) => SqlTokens.Mentions(sql, "at") && sql.Contains("=>", StringComparison.Ordinal);
+    public static bool MayNameVersion(string sql) => MayUse().Matches(sql).Any(match => match.Value.EndsWith('>'));
 
     /// <summary>The query without them, and the tables that it needs for that.</summary>
     /// <exception cref="SqlException">It is not valid, or uses them wrongly.</exception>

@@ -121,18 +121,24 @@ public sealed class TransactionTests(GatewaySite site) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task StatementThatCannotBeStaged_Warns_OrFailsIfItNeedsTheStagedChanges()
+    public async Task Rollback_UndoesSchemasAndTemporaryTables_AndWhatItCouldNotUndoIsRefused()
     {
-        var warnings = new List<string>();
-        _own.Notice += (_, notice) => warnings.Add(notice.Notice.MessageText);
+        var creations = $"create schema {_schema}_more; create temp table scratch as select 1 as n";
+        await _own.ExecuteAsync($"begin; delete from a; {creations}");
+        Assert.Equal("1", await _own.TextAsync($"select count(*) from pg_namespace where nspname = '{_schema}_more'"));
+        foreach (var sql in (string[])["optimize a", "discard temp"])
+        {
+            await _own.ExecuteAsync("savepoint s");
+            Assert.Equal("25001", (await _own.FailsAsync(sql)).SqlState);
+            await _own.ExecuteAsync("rollback to s");
+        }
 
-        await _own.ExecuteAsync($"begin; delete from a; create schema {_schema}_more; savepoint s");
-        Assert.Equal("25001", (await _own.FailsAsync("optimize a")).SqlState);
-        await _own.ExecuteAsync("rollback to s");
+        await _own.ExecuteAsync("rollback");
 
-        Assert.Single(warnings, warning => warning.Contains("a ROLLBACK will not undo it", StringComparison.Ordinal));
-        Assert.StartsWith("ROLLBACK cannot undo changes: 1 statement", (await _own.FailsAsync("rollback")).MessageText);
         Assert.Equal("1|0; 2|0", await RowsAsync(_other));
+        await _own.ExecuteAsync(creations);
+        await _own.ExecuteAsync("set default_transaction_isolation = 'serializable'");
+        await _own.ExecuteAsync("optimize a");
     }
 
     [Theory]

@@ -200,7 +200,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     internal DatasetSummaries Summaries => new(this, listing);
 
     /// <summary>The schemas.</summary>
-    internal SchemaFiles Schemas { get; } = new(store);
+    internal SchemaFiles Schemas => new(store, Log);
 
     /// <summary>The logs of the datasets that are tables.</summary>
     internal DeltaLog Log => listing.Log;

@@ -59,6 +59,7 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
     private static (List<AccessStatement> Former, StagedGrant? Current) Follow(TransactionRecord record, StagedGrant grant)
     {
         var (former, statement) = (new List<AccessStatement>(), grant.Statement);
+        if (ChangesOfSchema(record, statement) is [.., { After: null }]) return ([statement], null);
         foreach (var drop in record.Commits.Skip(grant.Position).Where(commit => commit.Effect == StagedEffect.Drops))
         {
             if (statement.On.Type != SecurableType.Table || !NameScope.Same(drop.Table, statement.On.Name)) continue;
@@ -71,12 +72,21 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
         return (former, grant with { Statement = statement });
     }
 
+    private static List<StagedSchema> ChangesOfSchema(TransactionRecord record, AccessStatement statement) =>
+        [.. record.Schemas.Where(one => statement.On.Type == SecurableType.Schema && NameScope.Same(one.Name, statement.On.Name))];
+
     private async Task<IReadOnlyList<string>> RestrictAsync(
         TransactionRecord record, AccessStatement statement, string job, CancellationToken ct)
     {
         var name = statement.On.Name;
         var endsFree = statement.On.Type == SecurableType.Table && record.DefinitionOf(name)?.Effect == StagedEffect.Drops;
         if (endsFree && record.Find(name) is { IsReserved: true, View: null }) return [];
+        if (ChangesOfSchema(record, statement) is [.., { After: null }] dropped)
+        {
+            if (dropped[0].Before is null) return [];
+            endsFree = true;
+        }
+
         // What the transaction drops can be found only outside it.
         return await catalog.Access.In(endsFree ? null : OpenTransaction.ForReading(record)).RestrictAsync(statement, $"{job}~{name}", ct);
     }

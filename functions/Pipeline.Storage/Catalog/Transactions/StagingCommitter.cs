@@ -64,6 +64,16 @@ internal sealed class StagingCommitter(DeltaLog log, OpenTransaction transaction
         }
     }
 
+    /// <summary>Stages the change of a schema, unless an earlier attempt has.</summary>
+    public async Task AddSchemaAsync(string name, StoredSchema? before, StoredSchema? after, CancellationToken ct)
+    {
+        while (await RunningAsync(ct) is var record && record.Schemas.All(schema => schema.Job != record.RunningJob))
+        {
+            var schema = new StagedSchema(record.RunningJob!, name, before, after);
+            transaction.Cache(await log.Transactions.TryWriteAsync(record with { Schemas = [.. record.Schemas, schema] }, ct));
+        }
+    }
+
     private static StagedEffect EffectOf(DeltaSnapshot before, IReadOnlyList<DeltaAction> actions)
     {
         if (actions.LastOrDefault(action => action.MetaData is not null)?.MetaData is not { } metadata) return StagedEffect.Changes;

@@ -103,9 +103,12 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
         foreach (var check in checks) await LockOrPublishAsync(record, check, ct);
 
         // A transaction that only reads has seen one moment, as each of its statements has checked.
-        if (record is { Tables: [], Grants: [] } || record.IsOneCommit()) return record;
+        if (!record.HasChanges() || record.IsOneCommit()) return record;
         await CheckReadsAsync(record, ct);
+        var schemas = new StagedSchemas(catalog, record);
+        await schemas.CheckAsync(ct);
         await new StagedGrants(catalog).RestrictAsync(record, warnings, ct);
+        await schemas.CreateAsync(ct);
         record = await _records.TryWriteAsync(record with { State = TransactionState.Committed }, ct) ?? throw TransactionStore.Ended();
         CommitTracker.MarkCommitted();
         return record;
@@ -132,6 +135,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
                 + "The transaction's changes to that table are lost, and those to its other tables stand. Repeat the lost ones.");
         }
 
+        await new StagedSchemas(catalog, record).ApplyAsync(ct);
         await new StagedGrants(catalog).ApplyAsync(record, warnings, ct);
         await _records.DeleteAsync(record, ct);
         await Concurrent.ForEachAsync(commits, async commit =>

@@ -43,8 +43,8 @@ internal sealed class Transactions(DatasetCatalog catalog, TimeProvider time)
         return all.Count == record.Reads.Count && record.ETag is not null ? record : await WriteAsync(record with { Reads = all }, ct);
     }
 
-    public Task<TransactionRecord> SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) => WriteAsync(
-        record with { SavepointStack = [.. record.SavepointStack, new(savepoint, record.Commits.Count, record.Grants.Count)] }, ct);
+    public Task<TransactionRecord> SaveAsync(TransactionRecord record, string savepoint, CancellationToken ct) =>
+        WriteAsync(record with { SavepointStack = [.. record.SavepointStack, record.SavepointOf(savepoint)] }, ct);
 
     /// <summary>Removes a savepoint, and those after it.</summary>
     public Task<TransactionRecord> ReleaseAsync(TransactionRecord record, string savepoint, CancellationToken ct) =>
@@ -60,11 +60,14 @@ internal sealed class Transactions(DatasetCatalog catalog, TimeProvider time)
             RunningJob = null,
             Commits = kept,
             Grants = [.. record.Grants.Take(stack[^1].Grants)],
+            Schemas = [.. record.Schemas.Take(stack[^1].Schemas)],
+            Temporaries = [.. record.Temporaries.Take(stack[^1].Temporaries)],
             Tables = [.. record.Tables.IntersectBy(kept.Select(commit => commit.Table), table => table.Name)],
             SavepointStack = stack,
         }, ct);
         await _records.DiscardAsync(record, record.Commits.Skip(kept.Count), ct);
         await ReleaseNamesAsync(record.Tables.Except(undone.Tables), ct);
+        await DeleteTemporariesAsync(record.Temporaries.Skip(undone.Temporaries.Count), ct);
         return undone;
     }
 
@@ -94,6 +97,7 @@ internal sealed class Transactions(DatasetCatalog catalog, TimeProvider time)
                     await catalog.Log.FindStateAsync(table.Name, ct); // Releases its lock.
                 await _records.DiscardAsync(aborted, aborted.Commits, ct);
                 await ReleaseNamesAsync(aborted.Tables, ct);
+                await DeleteTemporariesAsync(aborted.Temporaries, ct);
                 await _records.DeleteAsync(aborted, ct);
             }
         }
@@ -128,6 +132,13 @@ internal sealed class Transactions(DatasetCatalog catalog, TimeProvider time)
             var scope = table.HasCopiedSettings ? DeletionScope.Copy : DeletionScope.Log;
             if (await catalog.Log.FindHeadAsync(table.Name, ct) is { } head && head.Metadata.Id == table.Id)
                 await new TableDeletion(catalog.Store, catalog.Listing, time).TryDeleteAsync(table.Name, head, scope, ct);
+        }, ct);
+
+    private Task DeleteTemporariesAsync(IEnumerable<string> names, CancellationToken ct) =>
+        Concurrent.ForEachAsync(names.Distinct(), async name =>
+        {
+            while (await catalog.Log.Committed.FindAsync(name, ct) is { } table)
+                await new TableDeletion(catalog.Store, catalog.Listing, time).TryDeleteAsync(name, table, DeletionScope.Folder, ct);
         }, ct);
 
     private static int IndexOf(TransactionRecord record, string savepoint) =>

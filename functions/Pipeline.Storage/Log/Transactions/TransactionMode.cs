@@ -3,10 +3,10 @@ namespace Pipeline.Storage;
 /// <summary>How a statement runs in a transaction.</summary>
 internal enum TransactionMode
 {
-    /// <summary>It takes effect at once, and must not name a table that the transaction has changed.</summary>
+    /// <summary>No rollback could undo it, so a transaction refuses it.</summary>
     Outside,
 
-    /// <summary>It reads the transaction's changes. Whatever it creates exists at once.</summary>
+    /// <summary>It reads the transaction's changes, and stages nothing.</summary>
     Reads,
 
     /// <summary>It reads them, and its commit is staged.</summary>

@@ -67,8 +67,8 @@ internal sealed record StagedCommit(string Table, string Job, string File)
     public RenameOrigin? Origin { get; init; }
 }
 
-/// <summary>How many commits and statements about grants a transaction had at a SAVEPOINT.</summary>
-internal sealed record StoredSavepoint(string Name, int Commits, int Grants);
+/// <summary>How many commits, statements about grants and schemas, and temporary tables a transaction had at a SAVEPOINT.</summary>
+internal sealed record StoredSavepoint(string Name, int Commits, int Grants, int Schemas = 0, int Temporaries = 0);
 
 /// <summary>A transaction as it is stored. Its commits may quote values, so they are in their tables' folders instead.</summary>
 /// <param name="Id">Its id.</param>
@@ -104,6 +104,12 @@ internal sealed record TransactionRecord(string Id, string? Owner)
     /// <summary>Its statements about grants, in their order.</summary>
     public IReadOnlyList<StagedGrant> Grants { get; init; } = [];
 
+    /// <summary>Its changes of schemas, in their order.</summary>
+    public IReadOnlyList<StagedSchema> Schemas { get; init; } = [];
+
+    /// <summary>The temporary tables that it has created at once, and that a rollback deletes.</summary>
+    public IReadOnlyList<string> Temporaries { get; init; } = [];
+
     /// <summary>Whether its isolation level adds all that it reads to <see cref="Reads"/>.</summary>
     public bool LocksReads { get; init; }
 
@@ -136,9 +142,14 @@ internal sealed record TransactionRecord(string Id, string? Owner)
     /// <summary>Where that which has a name now comes from.</summary>
     public RenameOrigin OriginOf(string name) => DefinitionOf(name)?.Origin ?? new(name, IsCommitted: DefinitionOf(name) is null);
 
+    public StoredSavepoint SavepointOf(string name) => new(name, Commits.Count, Grants.Count, Schemas.Count, Temporaries.Count);
+
+    /// <summary>Whether it has staged anything.</summary>
+    public bool HasChanges() => Tables.Count + Grants.Count + Schemas.Count > 0;
+
     /// <summary>Whether one new version of one table is all that it publishes, so that it needs no locks.</summary>
     public bool IsOneCommit() => Tables is [{ IsReserved: false } only] && DefinitionOf(only.Name)?.Effect != StagedEffect.CreatesView
-        && Grants.Count == 0 && Reads.All(read => read.Name == only.Name);
+        && Grants.Count + Schemas.Count == 0 && Reads.All(read => read.Name == only.Name);
 
     public string PathOf(StagedCommit commit) => $"{commit.Table}/{Folder}/{Id}/{commit.File}.json";
 }
