@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Storage;
 
@@ -58,7 +59,12 @@ public sealed class OpenTableInteropTests(OpenTableFixture fixture) : IClassFixt
     public Task Purge_TakesPartitionValuesOutOfAForeignCheckpoint_WhichStaysReadable() => WithEachAsync(async (engine, table) =>
     {
         await RunAsync(table, "drop table # purge; create table # partitioned by (city) as select 1 n, 'Bad Ems' city");
-        await RunAsync(table, "drop table #; create table # as select 7 n");
+        await RunAsync(table, "drop table #");
+        // Without its link, the pin outlasts the next table's first commit, as in version 1.6.
+        var link = (await CopyPins.Of(Store).InAsync(table, default)).Single().Link;
+        await Store.DeleteAsync(DatasetFolders.Container, link.Path(), default);
+        await RunAsync(table, "create table # as select 7 n");
+        await Store.WriteJsonAsync(DatasetFolders.Container, link.Path(), link, JsonSerializerOptions.Web, default);
         await RunAsync(engine, "update", "checkpoint");
         Assert.Equal(2, (await KnownFilesAsync(engine, table)).Length);
 
@@ -103,14 +109,15 @@ public sealed class OpenTableInteropTests(OpenTableFixture fixture) : IClassFixt
         return (await engine.AskAsync(new { action = "files" }))!.Split(' ');
     }
 
-    // A full VACUUM also deletes the old files that the engine does not know. Azurite's blobs cannot be aged, so the test does that part.
+    // A full VACUUM also deletes the old files that the latest version lacks. Azurite's blobs cannot be aged, so the test does that part.
     private async Task VacuumAsync(DeltaEngines engine, string table)
     {
-        var known = await KnownFilesAsync(engine, table);
+        await fixture.OpenAsync(engine, table);
         await RunAsync(engine, "vacuum");
+        var current = (await Listing.Log.FindAsync(table, default))!.CurrentObjects();
         foreach (var file in await Store.ListAsync(DatasetFolders.Container, $"{table}/", default).ToListAsync())
         {
-            if (!DatasetFolders.IsHiddenFile(file.Path) && !known.Contains(Path.GetFileName(file.Path)))
+            if (!DatasetFolders.IsHiddenFile(file.Path) && !current.Contains(file.Path))
                 await Store.DeleteAsync(file.Container, file.Path, default);
         }
     }

@@ -11,7 +11,7 @@ public sealed class DeferredCopyTests(SharedCluster shared) : IClassFixture<Shar
     private readonly ClusterSession _sql = new(shared.Cluster);
 
     [Fact]
-    public async Task Rebuild_AsDbtDoesIt_CopiesOnlyTheNewRowsOnce_AndLeavesNothingAfterTheRetention()
+    public async Task Rebuild_AsDbtDoesIt_CopiesEachBuildInOnceAndOutOnce_AndLeavesNothingAfterTheRetention()
     {
         await _sql.RunAsync("create table m as select 0 n");
         for (var build = 1; build <= 3; build++)
@@ -22,7 +22,10 @@ public sealed class DeferredCopyTests(SharedCluster shared) : IClassFixture<Shar
 
             var writes = _cluster.Storage.TakeRequests()
                 .Where(request => request is { Method: "PUT" or "COPY", IsOfDatasets: true } && DatasetFolders.IsTableFile(request.Path));
-            Assert.Equal(["PUT m_tmp", "COPY m"], writes.Select(request => $"{request.Method} {request.FullPath.Split('/')[1]}"));
+            // A deferred file is first tried at its own path.
+            var folders = writes.DistinctBy(request => request.FullPath)
+                .Select(request => $"{request.Method} {request.FullPath.Split('/')[1].Split('.')[^1]}");
+            Assert.Equal(["PUT m_tmp", "COPY m", "COPY m_backup"], folders);
         }
 
         Assert.Equal("2", await _sql.RunAsync("drop table m purge", "undrop table m_backup", "from m_backup"));
@@ -70,6 +73,26 @@ public sealed class DeferredCopyTests(SharedCluster shared) : IClassFixture<Shar
             await _sql.SendAsync(HttpMethod.Put, $"datasets/{table}/files/day.csv{upload}", $"n\n{value}\n");
             Assert.IsType<Reply.Done>(await _sql.SendAsync(HttpMethod.Post, $"datasets/{table}/complete{upload}"));
         }
+    }
+
+    [Theory]
+    [InlineData("v1", "drop table #; create table # as select 7 n", "#")]
+    [InlineData("v2", "drop table #; begin; create table # as select 7 n; commit", "#")]
+    [InlineData("v3", "begin; drop table #; create table # as select 7 n; commit", "#")]
+    [InlineData("v4", "drop table #; create table #_new as select 7 n; alter table #_new rename to #", "#")]
+    [InlineData("v5", "begin; alter table # rename to #_old; create table # as select 7 n; commit; drop table #_old", "#_old")]
+    public async Task DroppedTable_OutlivesAFullVacuumOfTheNextTableOfItsName(string table, string statements, string dropped)
+    {
+        await _sql.RunAsync($"create table #(n int); insert into # values (1), (2); {statements}".Replace("#", table).Split("; "));
+
+        // That deletes every old data file of the folder which the latest version lacks.
+        var current = (await _cluster.AnyHost().Get<DatasetCatalog>().Log.FindAsync(table, default))!.CurrentObjects();
+        foreach (var path in DataFilesOf(table).Where(path => path.StartsWith($"{table}/", StringComparison.Ordinal)).Except(current))
+            await _cluster.Storage.Objects.DeleteAsync(DatasetFolders.Container, path, default);
+
+        dropped = dropped.Replace("#", table);
+        await _sql.RunAsync($"alter table {table} rename to {table}_next", $"undrop table {dropped}");
+        Assert.Equal("1 2", await _sql.RunAsync($"from {dropped}"));
     }
 
     [Fact]

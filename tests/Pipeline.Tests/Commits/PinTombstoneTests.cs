@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
@@ -17,13 +18,13 @@ public sealed class PinTombstoneTests(SharedCluster shared) : IClassFixture<Shar
     [Fact]
     public async Task Drop_RemovesThePinnedFiles_InItsLastMarkAndItsCheckpoint()
     {
-        await _sql.RunAsync("create table twice as select 1 n", "drop table twice", "create table twice as select 2 n", "drop table twice");
+        await _sql.RunAsync("create table twice as select 1 n", "insert into twice values (2)", "drop table twice");
 
         var files = _cluster.Storage.Paths(DatasetFolders.Container).Where(path => path.StartsWith("twice/", StringComparison.Ordinal))
             .Where(DatasetFolders.IsTableFile).Select(path => DeltaPath.FromObject("twice", path)).Order().ToList();
         var tombstones = await TombstonesAsync("twice");
         Assert.Equal(2, files.Count);
-        Assert.Equal([DeltaPath.Checkpoint("twice", 5), DeltaPath.Commit("twice", 5)], tombstones.Select(file => file.Key).Order());
+        Assert.Equal([DeltaPath.Checkpoint("twice", 3), DeltaPath.Commit("twice", 3)], tombstones.Select(file => file.Key).Order());
         Assert.All(tombstones, removed => Assert.Equal(files, removed.Order()));
     }
 
@@ -34,7 +35,7 @@ public sealed class PinTombstoneTests(SharedCluster shared) : IClassFixture<Shar
     public async Task PartitionValue_OfADroppedTable_LeavesTheLogWithItsFile(string table)
     {
         await CreatePartitionedAsync(table);
-        await _sql.RunAsync($"drop table {table}", $"create table {table} as select 1 n");
+        await DropAndReuseAsync(table, "select 1 n");
         await CheckpointAsync(table);
         Assert.NotEmpty(await HoldersAsync(table));
 
@@ -81,7 +82,8 @@ public sealed class PinTombstoneTests(SharedCluster shared) : IClassFixture<Shar
     [Fact]
     public async Task Checkpoint_OfTheNextTable_HasTheTombstones_WhichAreNotItsHistory()
     {
-        await _sql.RunAsync("create table reused as select 1 n", "drop table reused", "create table reused as select 2 n");
+        await _sql.RunAsync("create table reused as select 1 n");
+        await DropAndReuseAsync("reused", "select 2 n");
         var dropped = (await TombstonesAsync("reused"))[DeltaPath.Commit("reused", 2)].Single();
 
         await CheckpointAsync("reused");
@@ -94,6 +96,16 @@ public sealed class PinTombstoneTests(SharedCluster shared) : IClassFixture<Shar
 
     private Task<string> CreatePartitionedAsync(string table) =>
         _sql.RunAsync($"create table {table} partitioned by (who) as from (values ('{table}-ann', 1), ('bob', 2)) t(who, n)");
+
+    // As version 1.6 did: the dropped table's files stay beside those of the next.
+    private async Task DropAndReuseAsync(string table, string query)
+    {
+        await _sql.RunAsync($"drop table {table}");
+        var link = (await CopyPins.Of(Objects).InAsync(table, default)).Single().Link;
+        await Objects.DeleteAsync(DatasetFolders.Container, link.Path(), default);
+        await _sql.RunAsync($"create table {table} as {query}");
+        await Objects.WriteJsonAsync(DatasetFolders.Container, link.Path(), link, JsonSerializerOptions.Web, default);
+    }
 
     private async Task CheckpointAsync(string table)
     {

@@ -66,6 +66,7 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         // If anybody uses the name from now on, the commit finds its entry taken. In the recycle bin, no log outlives its table.
         var start = DroppedNames.Contains(name) ? 0 : await DeltaLogListing.StartAsync(_store, name, ct);
         if (Key is not null) await Key.EnsureIsNewAsync(_store, datasets.Log, start, ct);
+        if (start > 0) await datasets.Log.Copies.ClearAsync(name, ct, undropped: table.Dataset);
         await CopyFilesAsync(ct);
         await CopyCountersAsync(ct);
         await CopySettingsAsync(ct);
@@ -121,6 +122,8 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
         // The table may have deferred copies itself. Their originals are pinned too, because the bytes may be at either path.
         var further =
             (await pins.ForAsync(table.Dataset, ct)).SelectMany(pin => pin.Pairs()).ToLookup(one => one.Copy, one => one.Original);
+        // Those lie in the folder of the table that has replaced it, whose VACUUM must not reach a dropped table.
+        if (further.Count > 0 && DroppedNames.Contains(name)) return [];
         var stored = await _store.ListAsync(Container, $"{table.Dataset}/", ct).Select(file => file.Path).ToListAsync(ct);
         var possible = Deferred.LoggedObjects();
         possible.IntersectWith(stored.Where(DatasetFolders.IsTableFile).Concat(further.Select(copy => copy.Key)));

@@ -360,6 +360,7 @@ public sealed class TableCommitter(
         var start = before is null ? (await relations.ProbeAsync(dataset, ct)).Unused?.Start : null;
         if (change.Key is { } key) await key.EnsureIsNewAsync(store, listing.Log, before?.Layout.FirstEntry ?? start ?? long.MaxValue, ct);
         if (before is not null) return await CommitAsync();
+        if (start != 0) await listing.Log.Copies.ClearAsync(dataset, ct);
         return await relations.Names.CreateAsync<CommitResult>(dataset, isView ? CommitAsync : CommitAndMarkAsync, ct);
 
         Task<CommitResult> CommitAsync() =>

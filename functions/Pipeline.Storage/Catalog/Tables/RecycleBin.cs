@@ -75,7 +75,7 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
         try
         {
             var (own, first) = isReplaced ? await TableReplacement.OwnVersionsAsync(datasets.Log, table, ct) : (table, 0);
-            await CopyAsync(Relation.Of(own), copy, "DROP", ct, first);
+            await CopyAsync(Relation.Of(own), copy, "DROP", ct, first, defers: !isReplaced);
             return (new RetainedCopy(copy, table.Version), warnings);
         }
         catch (ObjectNotFoundException)
@@ -172,7 +172,8 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
     }
 
     private async Task CopyAsync(
-        Relation source, string target, string operation, CancellationToken ct, long firstVersion = 0, IdempotencyKey? key = null)
+        Relation source, string target, string operation, CancellationToken ct, long firstVersion = 0, IdempotencyKey? key = null,
+        bool defers = false)
     {
         // The marks of earlier copies stay in a log, so each has its own.
         var run = DroppedNames.Contains(target) ? $"to/{target}" : source.Name;
@@ -187,12 +188,11 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
         if (state is NameState.Marked marked) await Deletion.FinishAsync(marked, ct);
         if (source.Table is { } table)
         {
-            var deferred = DroppedNames.Contains(target) ? table : null;
             await new TableCopy(copying, table, target, run)
             {
                 Operation = operation,
                 FirstVersion = firstVersion,
-                Deferred = deferred,
+                Deferred = defers ? table : null,
                 Key = key,
             }.CopyAsync(ct);
         }

@@ -90,6 +90,7 @@ internal sealed class StagedRelations(DatasetCatalog catalog, StagingCommitter c
         while (!await HasStagedAsync(name, ct))
         {
             var state = await _log.FindStateAsync(name, ct);
+            if (state is NameState.Vacant) await _log.Copies.ClearAsync(name, ct);
             if (committer.MayCreate(state))
                 await catalog.Names.CreateAsync(name, () => committer.TryCreateAsync(name, commit, origin, ct), ct);
             else await deletion.FinishAsync(state as NameState.Marked ?? throw TransactionStore.Conflict(name), ct);

@@ -17,6 +17,19 @@ internal sealed class DeferredCopies(DeltaLog log)
     /// <summary>Gives a table its own files, once it is published.</summary>
     public Task CompleteAsync(string target, CancellationToken ct) => CompleteAsync(target, keepsHistory: true, ct);
 
+    /// <summary>
+    /// Moves the files of dropped tables out of a folder that is about to get a table. Another engine's full VACUUM of that table would
+    /// take them for orphans.
+    /// </summary>
+    /// <param name="source">The folder.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <param name="undropped">The dropped table that comes back, and so needs no files of its own; null for none.</param>
+    public async Task ClearAsync(string source, CancellationToken ct, string? undropped = null)
+    {
+        var targets = (await _pins.InAsync(source, ct)).Select(one => one.Pin.Target).Distinct();
+        foreach (var target in targets.Where(one => DroppedNames.Contains(one) && one != undropped)) await CompleteAsync(target, ct);
+    }
+
     /// <summary>Makes the copies that would lose their originals if some files of a dataset were deleted or overwritten.</summary>
     public async Task UnpinAsync(string source, IReadOnlySet<string> paths, CancellationToken ct)
     {
