@@ -157,6 +157,10 @@ public sealed class QueryPlanner
             query = await binder.Parser.ParseAsync(sql, cancellationToken);
         }
 
+        var editor = new TreeEditor(binder.Parser, sql, query);
+        JsonCasts.RewriteIn(editor, tables.Where(t => Reads(query, t)));
+        if (await editor.ToSqlAsync(cancellationToken) is var edited && edited != sql)
+            (sql, query) = (edited, await binder.Parser.ParseGeneratedAsync(edited, cancellationToken));
         sql = await EmbeddableAsync(binder.Parser, sql, query, cancellationToken);
         if (query.Object("from_table")?.Type() == "SHOW_REF")
         {

@@ -27,7 +27,8 @@ internal static class TextInput
             Kind.Numeric => Checked(text, type, @"[+-]?\d*\.?\d*", "12.5").As(type),
             Kind.Float4 or Kind.Float8 => Checked(text, type, "[^_]*", "12.5").As(type),
             Kind.Bool => Boolean(Checked(text, type, $"{LiteralReader.TruePattern}|{LiteralReader.FalsePattern}", "true")),
-            Kind.Date or Kind.Timestamp => Checked(text, type, Timestamp, "2024-01-31 13:45:00").As(type),
+            Kind.Date => Checked(text, type, Timestamp, "2024-01-31 13:45:00").As(type),
+            Kind.Timestamp => WithoutOffset(Checked(text, type, Timestamp, "2024-01-31 13:45:00")).As(type),
             Kind.TimestampTz => Instant(Checked(text, type, Timestamp, "2024-01-31 13:45:00+01"), zone),
             Kind.Time => Checked(text, type, Time, "13:45:00").As(type),
             Kind.Interval => Checked(text, type, Interval, "1 month 2 days 03:00:00").As(type),
@@ -42,6 +43,9 @@ internal static class TextInput
         + $"{SqlText.Literal($"' to {type.Name}. Write it like {example}.")}) ELSE {x} END"));
 
     private static string Matches(Value text, string pattern) => $@"regexp_full_match({text}, '(?i)\s*({pattern})\s*')";
+
+    // PostgreSQL ignores the offset, where our cast would convert to UTC.
+    private static Value WithoutOffset(Value text) => Value.Text($@"regexp_replace({text}, '(:\d\d:\d\d[.\d]*){Offset}\s*$', '\1')");
 
     private static Value Boolean(Value text) => Value.Bool(Matches(text, LiteralReader.TruePattern));
 

@@ -12,6 +12,7 @@ internal static class JsonGuards
 {
     private const string Value = SplitNames.Prefix + "check_json";
     private const string Structure = SplitNames.Prefix + "check_structure";
+    private const string Zoned = SplitNames.Prefix + "zoned_structure";
 
     // Macros have no variable arguments.
     private const int MaxPatches = 32;
@@ -31,6 +32,7 @@ internal static class JsonGuards
     {
         JsonDepthFunction.Register(session.Native, Value);
         session.AddFunction(Structure, CheckStructure);
+        session.AddFunction(Zoned, structure => JsonTimestamps.WithZones(CheckStructure(structure)));
     }
 
     /// <summary>The statements that create the macros.</summary>
@@ -38,8 +40,12 @@ internal static class JsonGuards
         Macro("json_structure", [1]),
         Macro("json_contains", [2]),
         Macro("json_merge_patch", Enumerable.Range(2, MaxPatches - 1)),
-        .. s_transforms.Select(name => $"CREATE OR REPLACE MACRO {name}(x, s) AS {SizeGuards.Unguarded($"{name}(x, {Structure}(s))")};"),
+        .. s_transforms.Select(Transform),
     ]);
+
+    // The second call only gives the type.
+    private static string Transform(string name) => $"CREATE OR REPLACE MACRO {name}(x, s) AS cast_to_type("
+        + $"{SizeGuards.Unguarded($"{name}(x, {Zoned}(s))")}, {SizeGuards.Unguarded($"{name}('null', {Structure}(s))")});";
 
     private static string Macro(string name, IEnumerable<int> arities)
     {

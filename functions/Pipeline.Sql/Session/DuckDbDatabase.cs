@@ -40,6 +40,7 @@ internal sealed class DuckDbDatabase : IDisposable
         try
         {
             Connection.Open();
+            TimestampCasts.Register(Connection.NativeConnection);
             var spill = options.TempDirectory is null ? 0 : options.SpillLimitBytes;
             var limit = spill is { } bytes ? $"SET max_temp_directory_size = '{SqlText.Number(bytes)}B';" : "";
             using var command = Connection.CreateCommand();

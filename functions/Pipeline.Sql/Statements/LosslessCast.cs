@@ -76,9 +76,7 @@ internal static class LosslessCast
         {
             "FLOAT" or "DOUBLE" => $"{isCode} OR {DiffersAs("DECIMAL(38,15)")} OR {DiffersAs("HUGEINT")}",
             "DATE" => $"TRY_CAST({text} AS TIMESTAMP) <> {cast}",
-            // The cast would drop an offset such as +02.
-            "TIMESTAMP" => $"{Matches(MoreDigitsThan(6))} OR CAST(TRY_CAST({text} AS TIMESTAMPTZ) AS TIMESTAMP) <> {cast}",
-            "TIMESTAMP WITH TIME ZONE" or "TIME" or "INTERVAL" => Matches(MoreDigitsThan(6)),
+            "TIMESTAMP" or "TIMESTAMP WITH TIME ZONE" or "TIME" or "INTERVAL" => Matches(MoreDigitsThan(6)),
             "TIMESTAMP_S" => Matches(MoreDigitsThan(0)),
             "TIMESTAMP_MS" => Matches(MoreDigitsThan(3)),
             "TIMESTAMP_NS" => Matches(MoreDigitsThan(9)),

@@ -71,6 +71,7 @@ internal sealed class StreamBinder(
         }
 
         _checks.CheckSyntax(query);
+        JsonCasts.RewriteIn(new TreeEditor(binder.Parser, sql, query), [.. tables, .. references]);
         foreach (var call in query.Everything().Where(_checks.ReadsClock).ToList()) call.Become(_compiler.Parse([TemporalFilter.Now])[0]);
         // States of earlier layouts hold these literals as decimals.
         if (sources[0].Rules.Layout == StateLayout.Current) DoubleLiterals.ToCasts(_compiler, query, [query]);

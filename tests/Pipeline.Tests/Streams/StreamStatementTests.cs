@@ -9,6 +9,20 @@ public sealed class StreamStatementTests : StreamingApp
     private const string PerPage = "create materialized view per_page as select page, sum(n) as n from clicks group by page";
 
     [Fact]
+    public async Task View_OfATimeWithAnOffset_HasTheSourcesInstant()
+    {
+        const string Time = "2026-01-31T23:30:00-05:00";
+        await SqlAsync("create source orders (t timestamp, s string, doc json) with (hub = 'events')", $$"""
+            create materialized view instants as
+            select t, s::timestamp as a, from_json(doc, '["timestamp"]')[1] as b, (doc::timestamp[])[1] as c
+            from orders where t = '{{Time}}'
+            """);
+        await SendAsync($$"""{"t": "{{Time}}", "s": "{{Time}}", "doc": ["{{Time}}"]}""");
+
+        await ExpectAsync(string.Join(',', Enumerable.Repeat("2026-02-01 04:30:00", 4)), "select t, a, b, c from instants");
+    }
+
+    [Fact]
     public async Task Source_WithoutColumns_InfersThemOnce()
     {
         const string Create = "create or replace source clicks with (hub = 'events', event_time = 'time')";

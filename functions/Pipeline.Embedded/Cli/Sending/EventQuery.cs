@@ -20,6 +20,7 @@ internal static class EventQuery
         foreach (var file in files) await CheckNestingAsync(file, name, cancellationToken);
         using var connection = new DuckDBConnection("DataSource=:memory:");
         connection.Open();
+        Sql.TimestampCasts.Register(connection.NativeConnection);
         var list = Sql.SqlText.Files(files);
         var reader = Path.GetExtension(files[0]).ToUpperInvariant() switch
         {
