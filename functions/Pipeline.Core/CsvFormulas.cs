@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 
 namespace Pipeline;
@@ -6,9 +5,19 @@ namespace Pipeline;
 /// <summary>Prevents CSV injection: a string that a spreadsheet would evaluate as a formula gets a leading apostrophe.</summary>
 internal static partial class CsvFormulas
 {
-    /// <summary>Escapes a column name or a string value. One that looks escaped is escaped too, so that it can be told apart.</summary>
-    [return: NotNullIfNotNull(nameof(text))]
-    public static string? Escape(string? text) => IsFormula(text) || MayBeEscaped(text) ? $"'{text}" : text;
+    /// <summary>Escapes the strings of a record in place. One that looks escaped is escaped too, so that it can be told apart.</summary>
+    /// <param name="fields">The record.</param>
+    /// <param name="types">The SQL types of its values; null if all are strings, as in a header.</param>
+    public static string?[] Escape(string?[] fields, IReadOnlyList<string>? types = null)
+    {
+        for (var i = 0; i < fields.Length; i++)
+        {
+            var text = fields[i];
+            if ((types is null || AppliesTo(types[i])) && (IsFormula(text) || MayBeEscaped(text))) fields[i] = $"'{text}";
+        }
+
+        return fields;
+    }
 
     /// <summary>Whether the first character can be an escape. Other programs also escape numbers and phone numbers.</summary>
     public static bool MayBeEscaped(ReadOnlySpan<char> text) => text is ['\'', ..] && StartsLikeFormula(text.TrimStart('\''));
@@ -27,12 +36,12 @@ internal static partial class CsvFormulas
         return quotes % 2 == 1 && text.Length - rest.Length == 1;
     }
 
-    /// <summary>Whether the values of a SQL type are arbitrary strings. Others, such as negative numbers, are not escaped.</summary>
-    public static bool AppliesTo(string type) =>
+    // Only these have arbitrary strings. Others, such as negative intervals, stay as they are.
+    private static bool AppliesTo(string type) =>
         type is "VARCHAR" or "JSON" || (type.StartsWith("ENUM", StringComparison.Ordinal) && !type.EndsWith(']'));
 
-    /// <summary>Whether a spreadsheet would run a string. A signed number or a phone number can call no function and name no cell.</summary>
-    public static bool IsFormula(ReadOnlySpan<char> text) => StartsLikeFormula(text) && !NumberOrPhone().IsMatch(text);
+    // A signed number or a phone number can call no function and name no cell.
+    private static bool IsFormula(ReadOnlySpan<char> text) => StartsLikeFormula(text) && !NumberOrPhone().IsMatch(text);
 
     private static bool StartsLikeFormula(ReadOnlySpan<char> text) => text is ['=' or '+' or '-' or '@' or '\t' or '\r', _, ..];
 

@@ -198,7 +198,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], plan.Container(), files, files.Count, rows, bytes,
             new Dictionary<string, long>());
         await using var content = await new JobResultReader(store, footers, fetcher)
-            .ExportAsync(result, export.Format, layout.Options.EscapesFormulas == true, null, layout, ct);
+            .ExportAsync(result, export.Format, forExcel: false, null, layout, ct);
         return (rows, await exports.WriteAsync(export.File, content, ct));
     }
 

@@ -16,9 +16,9 @@ internal sealed class JobRows(PipelineClient client, string id) : ResultOutput.I
         return page;
     }
 
-    public async Task<bool> SaveAsync(ResultFormat format, bool forExcel, int? top, Stream target, CancellationToken cancellationToken)
+    public async Task<bool> SaveAsync(ResultFormat format, int? top, Stream target, CancellationToken cancellationToken)
     {
-        await client.SaveResultAsync(id, format, target, forExcel, top, Warnings.Add, cancellationToken);
+        await client.SaveResultAsync(id, format, target, forExcel: false, top, Warnings.Add, cancellationToken);
         return true;
     }
 }

@@ -20,7 +20,7 @@ internal sealed class LiveRows(CliContext context, ResultOutput.Target target)
         var page = await app.Client.FollowEventsAsync(query, RowsAPage, null, context.Interrupted);
         if (page.Rows.Count == 0) context.Note("No rows in the last minute. Waiting for events; Ctrl-C stops.");
         await using var file = target.File is null ? null : Create(target.File);
-        var writer = new LiveText(file ?? context.Out.Writer, target.Format, file is null ? context.Out.Width : null, file is not null)
+        var writer = new LiveText(file ?? context.Out.Writer, target.Format, file is null ? context.Out.Width : null)
         {
             NoHeader = context.Settings.NoHeader,
         };

@@ -75,9 +75,9 @@ internal static class QueryRunner
             return rows;
         }
 
-        public async Task<bool> SaveAsync(ResultFormat format, bool forExcel, int? top, Stream target, CancellationToken cancellationToken)
+        public async Task<bool> SaveAsync(ResultFormat format, int? top, Stream target, CancellationToken cancellationToken)
         {
-            Job = await client.SaveQueryAsync(query, format, target, forExcel, top, Warnings.Add, cancellationToken);
+            Job = await client.SaveQueryAsync(query, format, target, forExcel: false, top, Warnings.Add, cancellationToken);
             return Job is null;
         }
     }

@@ -10,6 +10,6 @@ internal sealed record ExportLayout(ExportOptions Options, IReadOnlyList<string>
     /// <summary>What a workbook's last sheet says; null for no such sheet.</summary>
     public SourceReport? Sources { get; init; }
 
-    /// <summary>That of a download, which has its own option for formulas.</summary>
-    public static ExportLayout Plain { get; } = new(new ExportOptions { EscapesFormulas = false }, []);
+    /// <summary>That of a download.</summary>
+    public static ExportLayout Plain { get; } = new(ExportOptions.None, []);
 }

@@ -126,37 +126,33 @@ internal sealed class OpenResult : IDisposable
     }
 
     // Excel takes a file for Windows-1252 unless a byte-order mark says otherwise. Where all is ASCII, none is needed, and the file begins behind it.
-    private async Task<int> WriteDelimitedAsync(
+    private Task<int> WriteDelimitedAsync(
         string from, ResultFormat format, bool forExcel, PartPlace place, CancellationToken cancellationToken)
     {
         var mark = Encoding.UTF8.GetPreamble();
-        var hasFormulas = _columns.Any(column => CsvFormulas.IsFormula(column.Name));
-        var start = await _session.RunAsync($"SELECT {ResultValues.ForText(_columns)} FROM {from}", reader =>
+        var escapes = Layout.Options.EscapesFormulas ?? (format == ResultFormat.Csv || forExcel);
+        return _session.RunAsync($"SELECT {ResultValues.ForText(_columns)} FROM {from}", reader =>
         {
             var encoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: forExcel && place != PartPlace.Later);
             using var writer = new StreamWriter(Output, append: false, encoding, 1 << 16);
             var (fields, isAscii) = (new string?[_columns.Count], _columns.All(c => Ascii.IsValid(c.Name)));
-            var isString = _columns.Select(c => CsvFormulas.AppliesTo(c.Type)).ToArray();
+            string?[] names = [.. _columns.Select(c => c.Name)];
+            string[] types = [.. _columns.Select(c => c.Type)];
             if (place != PartPlace.Later && !Layout.Options.OmitsHeader)
-                WriteRecord(writer, format, [.. _columns.Select(c => forExcel ? CsvFormulas.Escape(c.Name) : c.Name)]);
+                WriteRecord(writer, format, escapes ? CsvFormulas.Escape(names) : names);
             while (reader.Read())
             {
                 for (var i = 0; i < fields.Length; i++)
                 {
                     fields[i] = reader.IsDBNull(i) ? null : reader.GetString(i);
-                    hasFormulas |= isString[i] && CsvFormulas.IsFormula(fields[i]);
-                    if (forExcel && isString[i]) fields[i] = CsvFormulas.Escape(fields[i]);
                     isAscii = isAscii && Ascii.IsValid(fields[i]);
                 }
 
-                WriteRecord(writer, format, fields);
+                WriteRecord(writer, format, escapes ? CsvFormulas.Escape(fields, types) : fields);
             }
 
             return forExcel && isAscii && place == PartPlace.Whole ? mark.Length : 0;
         }, cancellationToken);
-        if (hasFormulas && !forExcel && format == ResultFormat.Csv && Layout.Options.EscapesFormulas is null)
-            ReadWarnings.Add(["The file has strings that a spreadsheet would run as formulas. Add (ESCAPE_FORMULAS true), or false."]);
-        return start;
     }
 
     private void WriteRecord(TextWriter writer, ResultFormat format, IReadOnlyList<string?> fields)

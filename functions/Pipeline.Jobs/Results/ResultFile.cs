@@ -10,8 +10,7 @@ internal static class ResultFile
     public const string AboutFormat = "Returns all rows as a file in this format instead of the first rows as JSON.";
 
     /// <summary>What the query <c>excel</c> means.</summary>
-    public const string AboutExcel = "1: formats the CSV file for Excel. "
-        + "Strings and column names that start like a formula are prefixed with an apostrophe, and a byte-order mark is added.";
+    public const string AboutExcel = "1: adds the byte-order mark by which Excel recognises a CSV file as UTF-8.";
 
     /// <summary>The format that is asked for; null for rows as JSON.</summary>
     public static ResultFormat? FormatOf(HttpRequest request) => Responses.Word<ResultFormat>(request.Query, "format");

@@ -14,7 +14,7 @@ internal sealed record ExportOptions
     /// <summary>In lower case; null to take it from the file's extension.</summary>
     public string? Format { get; init; }
 
-    /// <summary>For CSV, whether strings that a spreadsheet would evaluate get an apostrophe; null to warn of them.</summary>
+    /// <summary>Whether strings that a spreadsheet would evaluate get an apostrophe; null for in CSV, and not in TSV.</summary>
     public bool? EscapesFormulas { get; init; }
 
     /// <summary>For CSV and tab-separated text, whether the line of column names is left out.</summary>

@@ -118,7 +118,7 @@ public sealed class QueryViewTests(DashboardSite site)
         await Editor(tab).PressAsync("Control+Enter");
         await tab.SeesAsync("1 row ·");
 
-        foreach (var (format, name, begin) in new[] { ("CSV", "query.csv", "\uFEFFsum,n\r\n'=Köln,"), ("Excel", "query.xlsx", "PK"), ("JSON lines", "query.jsonl", "{\"sum\":\"=Köln\""), ("Parquet", "query.parquet", "PAR1"), ("Arrow", "query.arrow", "ARROW1") })
+        foreach (var (format, name, begin) in new[] { ("CSV", "query.csv", "sum,n\r\n'=Köln,"), ("Excel", "query.xlsx", "PK"), ("JSON lines", "query.jsonl", "{\"sum\":\"=Köln\""), ("Parquet", "query.parquet", "PAR1"), ("Arrow", "query.arrow", "ARROW1") })
         {
             var file = await tab.DownloadAsync(format);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Pipeline.Embedded.Cli;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Jobs;
 
@@ -18,7 +19,7 @@ public sealed class ResultTextTests
         "name,big,price,ok,tags,ratio\r\n" +
         "\"a,\"\"b\"\" é\",170141183460469231731687303715884105727,1.10,true,\"[\"\"x\"\",\"\"y\"\"]\",0.1\r\n" +
         "\"\",,-0.50,false,,1e300\r\n",
-        Write(ResultText.WriteCsv));
+        Write(WriteCsv));
 
     [Fact]
     public void WriteJson_AnyType_IsTheDocumentOfTheApiWithARowALine()
@@ -61,7 +62,7 @@ public sealed class ResultTextTests
     [Fact]
     public void WriteCsv_InACultureWithCommas_IsTheSame()
     {
-        var expected = Write(ResultText.WriteCsv) + Write(ResultText.WriteJson);
+        var expected = Write(WriteCsv) + Write(ResultText.WriteJson);
         var before = CultureInfo.CurrentCulture;
         try
         {
@@ -70,7 +71,7 @@ public sealed class ResultTextTests
             culture.NumberFormat.NumberGroupSeparator = ".";
             culture.NumberFormat.NegativeSign = "~";
             CultureInfo.CurrentCulture = culture;
-            Assert.Equal(expected, Write(ResultText.WriteCsv) + Write(ResultText.WriteJson));
+            Assert.Equal(expected, Write(WriteCsv) + Write(ResultText.WriteJson));
             Assert.Equal("3,000,000 rows", Shown.Count(3_000_000, "row"));
         }
         finally
@@ -92,6 +93,8 @@ public sealed class ResultTextTests
     [InlineData("TIMESTAMP WITH TIME ZONE", false)]
     public void Grid_NumbersOnly_StandToTheRight(string type, bool right) =>
         Assert.Equal(right, Assert.Single(ResultText.Table(new JobResult([new("a", type)], [], 0, [])).Columns).IsNumber);
+
+    private static void WriteCsv(TextWriter writer, JobResult result) => new LiveText(writer, OutputFormat.Csv, null).Write(result);
 
     private static string Write(Action<TextWriter, JobResult> write)
     {

@@ -24,7 +24,7 @@ public sealed class TabSeparatedTests : IDisposable
     [InlineData(Rows, "rows.tsv", $"chrom\tfirst\tscore\tmate\tquality\n{Row}")]
     [InlineData(Rows, "rows.sam --output tsv --no-header", Row)]
     [InlineData("select 'a' || chr(9) || 'b' as line", "lines.tsv --no-header", "a\tb\n")]
-    [InlineData("select 'é' as \"a\n\"\"b\", 2 as c", "rows.csv --no-header", "\uFEFFé,2\r\n")]
+    [InlineData("select 'é' as \"a\n\"\"b\", 2 as c", "rows.csv --no-header", "é,2\r\n")]
     public async Task Save_WritesTheValuesAsTheyAre(string query, string arguments, string expected)
     {
         var run = await RunAsync(["query", query, "--save", .. arguments.Split(' ')]);
@@ -55,7 +55,7 @@ public sealed class TabSeparatedTests : IDisposable
             [.. Enumerable.Range(0, 3).Select(_ => random.Next(6) == 0 ? null : random.GetString("a \"\t,\r\n\\", random.Next(4)))];
         var records = Enumerable.Range(0, 300).Select(_ => Record()).ToList();
         using var expected = new StringWriter();
-        records.ForEach(record => CsvText.WriteRecord(expected, record));
+        records.ForEach(record => CsvText.WriteRecord(expected, CsvFormulas.Escape([.. record])));
 
         var tabbed = Listing(OutputFormat.Tsv)
             .Split('\n')[..^1].Select(line => line.Split('\t').Select(System.Text.RegularExpressions.Regex.Unescape));

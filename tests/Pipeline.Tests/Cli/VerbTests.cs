@@ -239,7 +239,7 @@ public sealed class VerbTests : IAsyncLifetime
     [InlineData("rows.json", "{\n  \"columns\": [")]
     public async Task Result_Save_WritesTheFileInTheFormatOfItsName(string file, string start)
     {
-        _app.On("GET /api/jobs/j1/result?format=csv&excel=1", Json.ResultCsv, contentType: "text/csv").On("GET /api/jobs/j1/result?top=100000", Json.Result);
+        _app.On("GET /api/jobs/j1/result?format=csv", Json.ResultCsv, contentType: "text/csv").On("GET /api/jobs/j1/result?top=100000", Json.Result);
         _app.On("GET /api/jobs/j1", Json.Job());
         await File.WriteAllTextAsync(_folder[file], "old");
         var run = await RunAsync("result", "j1", "--save", file);
@@ -260,7 +260,7 @@ public sealed class VerbTests : IAsyncLifetime
     [Fact]
     public async Task Result_OfAnAppThatKnowsNoFormats_SaysSo()
     {
-        _app.On("GET /api/jobs/j1/result?format=csv&excel=1", Json.Result);
+        _app.On("GET /api/jobs/j1/result?format=csv", Json.Result);
         var run = await RunAsync("result", "j1", "--save", "rows.csv");
         Assert.Contains("is older than this program", run.Error, StringComparison.Ordinal);
         Assert.False(File.Exists(_folder["rows.csv"]));
@@ -269,7 +269,7 @@ public sealed class VerbTests : IAsyncLifetime
     [Fact]
     public async Task Result_SaveWhereNothingCanBeWritten_SaysWhy()
     {
-        _app.On("GET /api/jobs/j1/result?format=csv&excel=1", Json.ResultCsv, contentType: "text/csv");
+        _app.On("GET /api/jobs/j1/result?format=csv", Json.ResultCsv, contentType: "text/csv");
         var run = await RunAsync("result", "j1", "--save", "no/such/folder/rows.csv");
         Assert.Equal(3, run.ExitCode);
         Assert.StartsWith("error: Cannot write no/such/folder/rows.csv: ", run.Error, StringComparison.Ordinal);

@@ -38,7 +38,7 @@ public sealed class ResultFormatTests : IDisposable
     {
         Assert.Equal("""
             big,price,d,day,t,tz,b,list,s,text,nothing
-            9007199254740993,1.10,NaN,2026-01-02,2026-01-02 08:00:00.5,2026-01-02 08:00:00+00,w6k=,"[""2026-01-02T08:00:00""]","{""a"":""w6k="",""n"":null}",=1+1,
+            9007199254740993,1.10,NaN,2026-01-02,2026-01-02 08:00:00.5,2026-01-02 08:00:00+00,w6k=,"[""2026-01-02T08:00:00""]","{""a"":""w6k="",""n"":null}",'=1+1,
 
             """, Encoding.UTF8.GetString(await WriteAsync(Values, ResultFormat.Csv)), ignoreLineEndingDifferences: true);
     }
@@ -60,9 +60,9 @@ public sealed class ResultFormatTests : IDisposable
 
     [Theory]
     [InlineData("select 1 id, '=1+1' \"=2+2\"", true, "id,'=2+2\r\n1,'=1+1\r\n")]
-    [InlineData("select 1 id, '=1+1' \"=2+2\"", false, "id,=2+2\r\n1,=1+1\r\n")]
+    [InlineData("select 1 id, '=1+1' \"=2+2\"", false, "id,'=2+2\r\n1,'=1+1\r\n")]
     [InlineData("select -5 \"@a\", '=1+1'::enum('=1+1') b, '=\n1' c", true, "'@a,b,c\r\n-5,'=1+1,\"'=\n1\"\r\n")]
-    public async Task Write_Csv_EscapesNamesAndAllStringsForExcelOnly(string sql, bool forExcel, string expected) =>
+    public async Task Write_Csv_EscapesNamesAndAllStrings(string sql, bool forExcel, string expected) =>
         Assert.Equal(expected, Encoding.UTF8.GetString(await WriteAsync(sql, ResultFormat.Csv, forExcel)));
 
     [Fact]

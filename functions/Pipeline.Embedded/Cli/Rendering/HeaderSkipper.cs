@@ -1,16 +1,12 @@
-using System.Text;
-
 namespace Pipeline.Embedded.Cli.Rendering;
 
-/// <summary>Passes CSV or tab-separated text on without its first record. A byte-order mark stays.</summary>
+/// <summary>Passes CSV or tab-separated text on without its first record.</summary>
 /// <param name="target">Gets the rest, and stays open.</param>
 /// <param name="hasQuotes">Whether a line break between quotes belongs to a column's name, as in CSV.</param>
 internal sealed class HeaderSkipper(Stream target, bool hasQuotes) : Stream
 {
-    private long _skipped;
     private bool _isQuoted;
     private bool _isPastHeader;
-    private bool _mayBeMark = true;
 
     public override bool CanRead => false;
 
@@ -41,10 +37,6 @@ internal sealed class HeaderSkipper(Stream target, bool hasQuotes) : Stream
 
     private void Skip(byte next)
     {
-        var mark = Encoding.UTF8.Preamble;
-        _mayBeMark = _mayBeMark && _skipped < mark.Length && next == mark[(int)_skipped];
-        if (++_skipped == mark.Length && _mayBeMark)
-            target.Write(mark);
         _isQuoted ^= hasQuotes && next == '"';
         _isPastHeader = next == '\n' && !_isQuoted;
     }

@@ -2,22 +2,17 @@ using System.Text;
 
 namespace Pipeline.Embedded.Cli.Rendering;
 
-/// <summary>Writes a command's listing, which the command gives as CSV, as the options ask: tab-separated, or without its header.</summary>
+/// <summary>Writes a command's listing, which the command gives as CSV, with formulas escaped, or as the options ask.</summary>
 internal static class ListingText
 {
     public static void Write(TextWriter writer, CliSettings settings, Action<TextWriter> writeCsv)
     {
-        if (settings is { Output: OutputFormat.Csv, NoHeader: false })
-        {
-            writeCsv(writer);
-            return;
-        }
         using var csv = new StringWriter();
         writeCsv(csv);
         foreach (var record in Records(csv.ToString()).Skip(settings.NoHeader ? 1 : 0))
         {
             if (settings.Output == OutputFormat.Csv)
-                CsvText.WriteRecord(writer, record);
+                CsvText.WriteRecord(writer, CsvFormulas.Escape([.. record]));
             else
                 TsvText.WriteRecord(writer, record.ConvertAll(Escape));
         }

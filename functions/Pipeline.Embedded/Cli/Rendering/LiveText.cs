@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Pipeline.Jobs;
 
@@ -7,12 +8,12 @@ namespace Pipeline.Embedded.Cli.Rendering;
 /// <param name="writer">Where to.</param>
 /// <param name="format">As what.</param>
 /// <param name="width">How many cells a line has; null where there is no such limit.</param>
-/// <param name="forExcel">Whether CSV escapes column names and strings that start like a formula.</param>
-internal sealed class LiveText(TextWriter writer, OutputFormat format, int? width, bool forExcel = false)
+internal sealed class LiveText(TextWriter writer, OutputFormat format, int? width)
 {
     private const int LongestCell = 48;
 
     private IReadOnlyList<ResultColumn>? _columns;
+    private string[] _types = [];
     private int[] _widths = [];
     private long _rows;
 
@@ -42,10 +43,11 @@ internal sealed class LiveText(TextWriter writer, OutputFormat format, int? widt
     private void Begin(JobResult page)
     {
         _columns = page.Columns;
+        _types = [.. _columns.Select(c => c.Type)];
         string[] names = [.. _columns.Select(c => c.Name)];
         if (NoHeader) return;
         if (format == OutputFormat.Json) ResultText.BeginJson(writer, page);
-        else if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, [.. names.Select(n => forExcel ? CsvFormulas.Escape(n) : n)]);
+        else if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, CsvFormulas.Escape([.. names]));
         else if (format == OutputFormat.Tsv) WriteTabbed(names);
         else if (format == OutputFormat.Table)
         {
@@ -57,8 +59,8 @@ internal sealed class LiveText(TextWriter writer, OutputFormat format, int? widt
 
     private void Write(JsonElement row)
     {
-        if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, [.. ResultText.Fields(row, _columns).Zip(_columns!, CsvField)]);
-        else if (format == OutputFormat.Tsv) WriteTabbed(ResultText.Fields(row, _columns));
+        if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, CsvFormulas.Escape(FileFields(row), _types));
+        else if (format == OutputFormat.Tsv) WriteTabbed(FileFields(row));
         else if (format == OutputFormat.Table) WriteLine(Cells(row));
         else writer.Write($"{{{string.Join(',', row.EnumerateArray().Zip(_columns!, (value, column) => $"{JsonSerializer.Serialize(column.Name, CliJson.Compact.String)}:{value.GetRawText()}"))}}}\n");
     }
@@ -70,8 +72,27 @@ internal sealed class LiveText(TextWriter writer, OutputFormat format, int? widt
         TsvText.WriteRecord(writer, fields);
     }
 
-    private string? CsvField(string? value, ResultColumn column) =>
-        forExcel && CsvFormulas.AppliesTo(column.Type) ? CsvFormulas.Escape(value) : value;
+    // The values as the file of a stored result has them. As JSON, a decimal has lost its scale.
+    private string?[] FileFields(JsonElement row)
+    {
+        var fields = ResultText.Fields(row, _columns);
+        for (var i = 0; i < fields.Length; i++)
+        {
+            if (fields[i] is not { } text) continue;
+            if (_types[i] == "JSON") fields[i] = row[i].GetRawText();
+            else if (_types[i].Split('(', ',', ')') is ["DECIMAL", _, var scale, ""]) fields[i] = WithScale(text, scale);
+        }
+
+        return fields;
+    }
+
+    private static string WithScale(string number, string scale)
+    {
+        if (number.Contains('e', StringComparison.OrdinalIgnoreCase))
+            number = decimal.Parse(number, NumberStyles.Float, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture);
+        var (parts, places) = (number.Split('.'), int.Parse(scale, CultureInfo.InvariantCulture));
+        return places == 0 ? parts[0] : $"{parts[0]}.{(parts is [_, var fraction] ? fraction : "").PadRight(places, '0')}";
+    }
 
     private string[] Cells(JsonElement row) => [.. ResultText.Fields(row, _columns).Select(field => Shown.Text(field ?? "null") is var text && text.Length > LongestCell ? text[..(LongestCell - 1)] + "…" : text)];
 

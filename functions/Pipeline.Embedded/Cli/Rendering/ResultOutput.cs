@@ -67,7 +67,7 @@ internal sealed class ResultOutput
         Task<JobResult?> ReadAsync(int top, string? continuationToken, CancellationToken cancellationToken);
 
         /// <summary>Writes the rows to a stream; false where they have to be found by a job.</summary>
-        Task<bool> SaveAsync(ResultFormat format, bool forExcel, int? top, Stream target, CancellationToken cancellationToken);
+        Task<bool> SaveAsync(ResultFormat format, int? top, Stream target, CancellationToken cancellationToken);
     }
 
     /// <summary>Where rows go to.</summary>
@@ -83,7 +83,7 @@ internal sealed class ResultOutput
             {
                 await using var target = Format.IsDelimited() || Format == OutputFormat.Jsonl
                     ? new TextStream(Context.Out.Writer) : Context.Environment.OpenOutput!();
-                return await CopyAsync(rows, format, forExcel: false, target);
+                return await CopyAsync(rows, format, target);
             }
 
             if (Format == OutputFormat.Json) return await WriteJsonAsync(rows, Context.Out.Writer);
@@ -104,15 +104,15 @@ internal sealed class ResultOutput
         private Task<bool> SaveAsync(IRows rows, string file) => SavedFile.WriteAsync(Context, file, async target =>
         {
             if (Format.ToResult() is { } format)
-                return await CopyAsync(rows, format, forExcel: format != ResultFormat.Tsv, target);
+                return await CopyAsync(rows, format, target);
             await using var text = new StreamWriter(target, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), leaveOpen: true);
             return await WriteJsonAsync(rows, text);
         });
 
-        private async Task<bool> CopyAsync(IRows rows, ResultFormat format, bool forExcel, Stream target)
+        private async Task<bool> CopyAsync(IRows rows, ResultFormat format, Stream target)
         {
             await using var skipper = new HeaderSkipper(target, hasQuotes: format == ResultFormat.Csv);
-            return await rows.SaveAsync(format, forExcel, Top, Context.Settings.NoHeader ? skipper : target, Context.Interrupted);
+            return await rows.SaveAsync(format, Top, Context.Settings.NoHeader ? skipper : target, Context.Interrupted);
         }
 
         private async Task<bool> WriteJsonAsync(IRows rows, TextWriter writer)

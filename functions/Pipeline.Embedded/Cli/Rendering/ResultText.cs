@@ -10,9 +10,6 @@ internal static class ResultText
     /// <summary>The rows for a person.</summary>
     public static TextTable Table(JobResult result) => TextTable.Of([.. result.Columns.Select(c => new TextTable.Column(c.Name, IsNumber(c.Type)))], result.Rows, row => Fields(row, result.Columns));
 
-    /// <summary>The rows as CSV, with a header.</summary>
-    public static void WriteCsv(TextWriter writer, JobResult result) => CsvText.Write(writer, [.. result.Columns.Select(c => c.Name)], result.Rows, row => Fields(row, result.Columns));
-
     /// <summary>The API's document, a row a line.</summary>
     public static void WriteJson(TextWriter writer, JobResult result)
     {

@@ -25,6 +25,6 @@ internal sealed class WorkflowRows(PipelineClient client, string id) : ResultOut
         }
     }
 
-    public Task<bool> SaveAsync(ResultFormat format, bool forExcel, int? top, Stream target, CancellationToken cancellationToken) =>
-        _stored.SaveAsync(format, forExcel, top, target, cancellationToken);
+    public Task<bool> SaveAsync(ResultFormat format, int? top, Stream target, CancellationToken cancellationToken) =>
+        _stored.SaveAsync(format, top, target, cancellationToken);
 }

@@ -136,10 +136,11 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime
     // A refusal must spell the option as this way in takes it.
     private static string DecimalOption(WayIn way) => way == WayIn.InPlace ? "?decimal=point" : "--decimal point";
 
-    // An export for Excel has added apostrophes, which the reader is to remove.
+    // An export to CSV has added apostrophes, which the reader is to remove.
     private static TextOptions KeepingAll(string file) => new(DecimalMark.Point)
     {
-        Keep = file.EndsWith("excel.csv", StringComparison.Ordinal) ? KeepOptions.Spaces : KeepOptions.All,
+        Keep = file.EndsWith("excel.csv", StringComparison.Ordinal) || file.EndsWith("pipeline.csv", StringComparison.Ordinal)
+            ? KeepOptions.Spaces : KeepOptions.All,
     };
 
     private async Task<string> LoadAsync(AwkwardTable table, string file, string name, WayIn way, bool isDeclared, TextOptions options)

@@ -30,15 +30,15 @@ public sealed class ExportOptionTests(SharedCluster shared) : IClassFixture<Shar
     }
 
     [Theory]
-    [InlineData("", "=1+1,-2", 1)]
-    [InlineData("(escape_formulas false)", "=1+1,-2", 0)]
-    [InlineData("(escape_formulas true)", "'=1+1,-2", 0)]
-    public async Task Csv_WithAFormula_EscapesItOrWarns(string options, string row, int warnings)
+    [InlineData("", "'=1+1,-2")]
+    [InlineData("(escape_formulas false)", "=1+1,-2")]
+    [InlineData("(escape_formulas true)", "'=1+1,-2")]
+    public async Task Csv_WithAFormula_EscapesItByDefault(string options, string row)
     {
         var job = await _session.RunJobAsync($"copy (select '=1+1' as note, -2 as n) to 'lake:a.csv' {options}");
 
         Assert.Equal(["note,n", row], await File.ReadAllLinesAsync(Path.Combine(shared.Cluster.Lake, "a.csv")));
-        Assert.Equal(warnings, job.Output!.Warnings?.Count ?? 0);
+        Assert.Empty(job.Output!.Warnings ?? []);
     }
 
     [Theory]

@@ -89,7 +89,7 @@ export const resultBody = (label, name, result, source = {}) => {
   };
   const downloads = () => h("div", { class: "downloads", role: "group", "aria-label": "Download all rows" }, h("span", { class: "hint" }, "Download"),
     formats.map(([format, text]) => h("button", { type: "button", class: "quiet", onclick: act(async () => {
-      const file = await source.file(`format=${format}${format === "csv" ? "&excel=1" : ""}`);
+      const file = await source.file(`format=${format}`);
       if (file) save(`${name}.${format}`, file);
     }) }, text)));
 
