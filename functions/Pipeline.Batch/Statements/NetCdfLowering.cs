@@ -32,8 +32,7 @@ internal static class NetCdfLowering
             {
                 var first = same.First();
                 var request = new CellRequest(first.Named, first.HasStar, first.CountsRows);
-                var cells = table.Dataset.NetCdf!.Select(
-                    request, [.. same.SelectMany(binder.SumsOver)], [.. same.SelectMany(ArrayBinder.FiltersOf)]);
+                var cells = table.Dataset.NetCdf!.Select(request, [.. same.SelectMany(binder.SumsOver)]);
                 var name = number == 0 ? table.Schema.Name : $"{table.Schema.Name} ({SqlText.Number(open.Count)})";
                 if (number == 0) open[open.IndexOf(table)] = table.With(cells, name);
                 else open.Add(table.With(cells, name));

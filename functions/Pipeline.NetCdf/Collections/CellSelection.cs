@@ -6,7 +6,6 @@ internal sealed class CellSelection
     private const double MaxCells = 1e11;
 
     private readonly List<CollectionColumn> _all;
-    private readonly List<CollectionColumn> _labels;
     private readonly Dictionary<FileLocation, FileHeader> _files;
 
     /// <param name="dimensions">The dimensions that the cells span.</param>
@@ -16,7 +15,7 @@ internal sealed class CellSelection
     /// <exception cref="NetCdfException">The files have a column in types that do not go together, or a file is too large.</exception>
     public CellSelection(List<string> dimensions, List<CollectionColumn> columns, List<CollectionColumn> read, List<AlignedTile> tiles)
     {
-        (Dimensions, _all, _labels) = (dimensions, columns, read.FindAll(column => column.IsLabel));
+        (Dimensions, _all) = (dimensions, columns);
         _files = tiles.SelectMany(tile => tile.Parts).Select(source => source.Part.File).Distinct().ToDictionary(file => file.Location);
         Columns = columns.ConvertAll(column => column.Cell with { Kind = KindOf(column) });
         Tiles = tiles.ConvertAll(TileOf);
@@ -34,20 +33,24 @@ internal sealed class CellSelection
     /// <inheritdoc cref="Members.Warning"/>
     public string? MemberWarning { get; init; }
 
-    /// <summary>Checks whether a sum counts values several times. That may be meant if a filter or a coordinate repeats them.</summary>
+    /// <summary>
+    /// Checks that a sum counts each value as often as xarray's does: once, unless a filter on a variable repeats it, as
+    /// <c>area.where(pr > 0)</c> does. A filter on a coordinate repeats nothing there.
+    /// </summary>
     /// <param name="names">The columns in the sum.</param>
-    /// <param name="filters">The columns by which the query filters or groups.</param>
-    /// <returns>A warning if it may be meant; null if each value counts once.</returns>
-    /// <exception cref="NetCdfException">Only another variable of the query repeats them, which xarray would not do.</exception>
-    public string? CheckSum(IReadOnlyList<string> names, IReadOnlyList<string> filters)
+    /// <param name="filters">The columns by which its rows are chosen.</param>
+    /// <param name="keys">The columns that have one value in all rows of one sum.</param>
+    /// <exception cref="NetCdfException">It would count values more often.</exception>
+    public void CheckSum(IReadOnlyList<string> names, IReadOnlyList<string> filters, IReadOnlyList<string> keys)
     {
         var summed = Named(names);
-        var lacked = Dimensions.Where((name, axis) => Varies(axis) && !summed.Exists(column => column.Dimensions.Contains(name))).ToList();
-        if (lacked.Count == 0 || summed.Find(column => !column.IsLabel) is not { } repeated) return null;
-        var message = $"The values of '{repeated.Spelling}' repeat along {NetCdfException.Quote(lacked)}, "
-            + "which other columns of the query have. To count each value once, aggregate that variable in a subquery of its own.";
-        var chosen = Named(filters).Concat(_labels).SelectMany(column => column.Dimensions);
-        return lacked.Except(chosen).Any() ? throw new NetCdfException(message) : message;
+        var spanned = summed.Concat(Named(filters).Where(column => !column.IsLabel))
+            .Concat(Named(keys).Where(column => column.Cell.Origin == ColumnOrigin.Dimension)).SelectMany(column => column.Dimensions);
+        var lacked = Dimensions.Where((_, axis) => Varies(axis)).Except(spanned).ToList();
+        if (lacked.Count == 0 || summed.Find(column => !column.IsLabel) is not { } repeated) return;
+        throw new NetCdfException(
+            $"The values of '{repeated.Spelling}' repeat along {NetCdfException.Quote(lacked)}, which other columns of the query have. "
+            + "To count each value once, aggregate that variable in a subquery of its own, or group by those dimensions.");
 
         List<CollectionColumn> Named(IReadOnlyList<string> some) =>
             _all.FindAll(column => some.Contains(column.Name, StringComparer.OrdinalIgnoreCase));

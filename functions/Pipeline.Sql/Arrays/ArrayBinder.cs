@@ -45,23 +45,21 @@ internal sealed class ArrayBinder
     /// <summary>The references to aliases and to columns of subqueries, whose origins are not known.</summary>
     public List<JsonObject> Indirect { get; } = [];
 
-    /// <summary>For each aggregate whose result may change if the rows of a reference repeat, the names of the columns in it.</summary>
+    /// <summary>The aggregates whose result may change if the rows of a reference repeat.</summary>
     /// <remarks>An aggregate of an array's own columns reads the tables of its SELECT. One over a subquery's may read any.</remarks>
-    public IEnumerable<IReadOnlyList<string>> SumsOver(ArrayReference reference) =>
+    public IEnumerable<ArraySum> SumsOver(ArrayReference reference) =>
         from sum in _sums
         let columns = ColumnsIn(sum)
-        where ScopesOf(sum).FirstOrDefault() == ScopesOf(reference.Node).FirstOrDefault() || !columns.TrueForAll(Bound.ContainsKey)
-        select columns.ConvertAll(column => column.Texts("column_names")[^1]);
+        let scope = ScopesOf(reference.Node).First()
+        where ScopesOf(sum).FirstOrDefault() == scope || !columns.TrueForAll(Bound.ContainsKey)
+        select ArraySum.Of(sum, columns, scope, IsOriginal);
 
     public static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
 
-    /// <summary>The names of the columns in the WHERE and GROUP BY of a reference's SELECT.</summary>
-    public static IEnumerable<string> FiltersOf(ArrayReference reference) =>
-        from scope in ScopesOf(reference.Node).Take(1)
-        from clause in scope.Objects("group_expressions").Append(scope.Object("where_clause")).OfType<JsonObject>()
-        from node in clause.Everything()
-        from name in node.Texts("column_names").TakeLast(1)
-        select name;
+    // Whether a name has the values of the array's column. A subquery may have computed others under it.
+    private bool IsOriginal(JsonObject column) => Bound.ContainsKey(column) || (Indirect.Contains(column)
+        && !_query.Everything().Any(node => node.Texts("column_name_alias").Concat(node.Texts("aliases")).Append(node.Text("alias"))
+            .Contains(column.Texts("column_names")[^1], StringComparer.OrdinalIgnoreCase)));
 
     private static List<JsonObject> ColumnsIn(JsonObject call) =>
         [.. call.Objects("children").SelectMany(argument => argument.Everything()).Where(node => node.IsExpression("COLUMN_REF"))];

@@ -1,4 +1,5 @@
 using Pipeline.NetCdf;
+using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
@@ -20,17 +21,20 @@ internal sealed class NetCdfDataset(string name, IReadOnlyList<ObjectInfo> files
 
     /// <summary>The table of a request. Each of its files stands for the tiles that start with that file.</summary>
     /// <param name="request">What the query wants.</param>
-    /// <param name="sums">The columns in each of the query's sums.</param>
-    /// <param name="filters">The columns by which it filters or groups.</param>
+    /// <param name="sums">The query's sums.</param>
     /// <exception cref="StorageException">The files do not align, or a sum would count values several times.</exception>
-    public DatasetSnapshot Select(CellRequest request, IReadOnlyList<IReadOnlyList<string>> sums, IReadOnlyList<string> filters)
+    public DatasetSnapshot Select(CellRequest request, IReadOnlyList<ArraySum> sums)
     {
         var (partitionColumns, partitions) = PartitionColumns.Read(name, files);
-        var cells = NetCdfFiles.Guard(name, () => collection.Select(request));
-        var repeats = NetCdfFiles.Guard(name, () => sums.Select(sum => cells.CheckSum(sum, filters)).OfType<string>().Distinct().ToList());
+        var cells = NetCdfFiles.Guard(name, () =>
+        {
+            var selected = collection.Select(request);
+            foreach (var sum in sums) selected.CheckSum(sum.Columns, sum.Filters, sum.Keys);
+            return selected;
+        });
         var omissions = !collection.StartsFromMain(request) ? [] : NetCdfTable.DescribeOmissions(
             collection, [.. collection.LeftOut.Except(request.Columns)], _ => "A query that names one reads it.");
-        List<string> warnings = [.. omissions, .. cells.Warnings, .. repeats];
+        List<string> warnings = [.. omissions, .. cells.Warnings];
         // Partition folders tell members apart, too.
         if (cells.MemberWarning is { } members && partitionColumns.Count == 0) warnings.Insert(0, members);
         var shown = (files is [var only] ? ReadWarnings.ForFile(Path.GetFileName(only.Path), warnings)

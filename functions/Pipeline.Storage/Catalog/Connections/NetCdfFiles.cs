@@ -23,7 +23,7 @@ internal static class NetCdfFiles
         var dataset = new NetCdfDataset(name, files, Guard(name, () => new NetCdfCollection(headers, options.Variable, open)));
         try
         {
-            return dataset.Select(CellRequest.All, [], []);
+            return dataset.Select(CellRequest.All, []);
         }
         catch (StorageException e) when (e.InnerException is NetCdfException { File: null })
         {
