@@ -17,12 +17,11 @@ internal sealed class PostgresTranslator(ISqlCatalog catalog, TranslationOptions
         if ((await types.TranslateAsync(tokens, ct) ?? await PartitionedTables.AttachAsync(tokens, catalog, ct)) is { } definition)
             return definition;
         var statement = Scan(tokens);
-        if (!statement.DefinesColumns || await types.ExpandAsync(tokens, statement, ct) is not var (expanded, notices))
+        if (!statement.DefinesColumns || await types.ExpandAsync(tokens, statement, ct) is not { } expanded)
             return await TranslateAsync(sql, tokens, statement, ct);
 
         tokens = new TokenCursor(expanded);
-        var translation = await TranslateAsync(expanded, tokens, Scan(tokens), ct);
-        return translation with { Notices = [.. notices, .. translation.Notices] };
+        return await TranslateAsync(expanded, tokens, Scan(tokens), ct);
     }
 
     private static StatementScanner Scan(TokenCursor tokens)

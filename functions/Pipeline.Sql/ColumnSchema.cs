@@ -14,4 +14,7 @@ public sealed record ColumnSchema(string Name, string Type)
     /// <summary>The column's physical name in the table's files.</summary>
     [JsonIgnore]
     public string StoredName => Source?.Column ?? Name;
+
+    /// <summary>Set only where a table is described for PostgreSQL's dialect.</summary>
+    internal PostgresType? PostgresType { get; init; }
 }

@@ -75,12 +75,14 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         await datasets.Access.EnsureAsync(DataUse.Dataset(stored), Privilege.Select, ct);
         try
         {
-            return (await datasets.FindAsync(new DatasetVersion(stored), ct)).Table(stored).Columns;
+            var table = await datasets.FindAsync(new DatasetVersion(stored), ct);
+            var declared = table.Columns.Where(column => column.PostgresType is not null).DistinctBy(column => column.Name);
+            return With(table.Table(stored).Columns, declared.ToDictionary(column => column.Name, column => column.PostgresType!));
         }
         catch (DatasetNotFoundException e)
         {
             if (e.View?.Stream is { } part) return part.Columns;
-            return e.View is null ? null : await DescribeViewAsync(stored, ct);
+            return e.View is null ? null : With(await DescribeViewAsync(stored, ct), e.View.PostgresTypes);
         }
     }
 
@@ -150,6 +152,10 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
 
         Task<string?> OwnerAsync(string? creator) => datasets.Access.OwnerOfAsync(DataUse.Dataset(table.Name), creator, ct);
     }
+
+    private static IReadOnlyList<ColumnSchema> With(IReadOnlyList<ColumnSchema> columns, IReadOnlyDictionary<string, string>? types) =>
+        types is not { Count: > 0 } ? columns
+            : [.. columns.Select(own => own with { PostgresType = PostgresType.Parse(types.GetValueOrDefault(own.Name), own.Type) })];
 
     private static CatalogTable With(CatalogTable table, TableDefinition definition) => table with
     {

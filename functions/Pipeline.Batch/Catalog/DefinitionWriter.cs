@@ -46,7 +46,8 @@ internal static class DefinitionWriter
         if (table.View is { } view)
         {
             var commented = (view.ColumnComments?.Keys ?? []).Select(column => new ColumnSchema(column, ""));
-            return Script("VIEW", name, $" AS\n{view.Query}", TableDefinition.Of(view, commented));
+            var types = PostgresType.ToSql(view.PostgresTypes?.Select(type => (type.Key, PostgresType.Parse(type.Value))) ?? []);
+            return Script("VIEW", name, $" {types}AS\n{view.Query}", TableDefinition.Of(view, commented));
         }
 
         var definition = log is null ? TableDefinition.Of(table.Schema.Columns) : TableDefinition.Of(log);
@@ -69,6 +70,7 @@ internal static class DefinitionWriter
     }
 
     private static string Column(ColumnDefinition column) => $"{SqlText.Name(column.Name)} {column.Type}"
+        + (PostgresType.Parse(column.PostgresType, column.Type) is { } declared ? $" {declared.ToSql()}" : "")
         + (column.IsNotNull ? " NOT NULL" : "") + (column.Default is null ? "" : $" DEFAULT {column.Default}");
 
     private static string Clause(string keywords, IReadOnlyList<string> columns) =>

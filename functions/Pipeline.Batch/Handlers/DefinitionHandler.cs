@@ -98,9 +98,10 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
         var command = new CatalogCommand(Statement with { Target = job.Spec.Output!.Dataset, NewName = newName, Query = null });
         if (Statement.Query is not { } sql) return command;
         var columns = await lowering.DescribeAsync(job, sql, ct);
-        return Statement.IsDefinition
-            ? command with { View = await PlainViews.DefineAsync(job.Spec, sql, lowering.Datasets, ct) }
-            : command with { Type = DeltaColumn.Of("", columns[0].Type).SqlType };
+        if (!Statement.IsDefinition) return command with { Type = DeltaColumn.Of("", columns[0].Type).SqlType };
+        var types = Statement.Edits?.OfType<SetPostgresType>().DistinctBy(edit => edit.Column);
+        var view = await PlainViews.DefineAsync(job.Spec, sql, lowering.Datasets, ct);
+        return command with { View = view with { PostgresTypes = types?.ToDictionary(edit => edit.Column, edit => edit.Type!) } };
     }
 
     // A comment on the column of a view is stored under the name that the view's query gives it.

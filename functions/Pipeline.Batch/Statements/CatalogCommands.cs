@@ -157,6 +157,7 @@ internal sealed class CatalogCommands(
     private async Task CheckRenameAsync(DeltaSnapshot table, string name, CancellationToken ct)
     {
         await Rename.CheckAsync(table, name, ct);
+        await new ReferentialActions(datasets, table).CheckRenameAsync(ct);
         await new Ownership(datasets, tables).EnsureMayRenameToAsync(name, ct);
         var schedules = new TableSchedules(datasets);
         if (await schedules.FindAsync(table, ct) is not null)
@@ -214,13 +215,15 @@ internal sealed class CatalogCommands(
         CatalogCommand command, DeltaSnapshot table, CancellationToken ct) => command.Statement switch
         {
             { ClusterBy: { } names } => ClusterBy(table, names, command.Statement.Operation),
-            { Action: CatalogAction.Truncate } => Truncate(table, command.Statement),
+            { Action: CatalogAction.Truncate } => await TruncateAsync(table, command.Statement, ct),
             _ => await Columns.PlanAsync(table, command.Statement, command.Type, ct),
         };
 
-    private static TableChange? Truncate(DeltaSnapshot table, CatalogStatement statement)
+    private async Task<TableChange?> TruncateAsync(DeltaSnapshot table, CatalogStatement statement, CancellationToken ct)
     {
         var change = new TableChange(statement.Operation) { Removed = [.. table.Files.Values] };
+        var actions = new ReferentialActions(datasets, table);
+        await (statement.TruncatesReferrers ? actions.CheckTruncateAsync(ct) : actions.CheckChangeAsync(change, deletes: true, [], ct));
         change = change with { Transactions = FileRecords.ReplaceAll(table, []) };
         if (!statement.RestartsIdentity || !IdentityCounters.AreIn(table))
             return change is { Removed: [], Transactions: [] } ? null : change;

@@ -170,7 +170,7 @@ internal sealed class ChangePublisher(
         // A compaction changes no rows, but the files that the new ones replace must still be there. A cancellation discards new ones.
         if (changes.Removed.Any(file => !table!.Files.ContainsKey(file.Key)) || changes.Added.Any(f => table!.Removed.ContainsKey(f.Key)))
             throw new WriteConflictException(plan.Output!.Dataset);
-        return new TableChange(plan.Statement!.Operation)
+        var change = new TableChange(plan.Statement!.Operation)
         {
             Id = id,
             Added = changes.Added,
@@ -180,6 +180,10 @@ internal sealed class ChangePublisher(
             Transactions =
                 [.. positions, .. ReadRecord.AfterMixing(table, writesRows ? plan.Sources : null, changes.Added.Concat(changes.Removed))],
         };
+        var updated = changes.Updated > 0 ? plan.Statement.Updated ?? [] : [];
+        if (table is not null)
+            await new ReferentialActions(tables.Datasets, table).CheckChangeAsync(change, changes.Deleted > 0, updated, ct);
+        return change;
     }
 
     private async Task<FileChanges?> FindAsync(JobRun run, int index, CancellationToken ct) =>

@@ -17,7 +17,8 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
             case { Action: CatalogAction.CreateView } create:
                 return create.IsConditional ? null : throw Exists(create.Target);
             case { Action: CatalogAction.ReplaceView }:
-                return command with { View = stored with { Query = command.View!.Query, Tables = command.View.Tables } };
+                var view = command.View!;
+                return command with { View = stored with { Query = view.Query, Tables = view.Tables, PostgresTypes = view.PostgresTypes } };
             case { Renames: true, NewName: { } name }:
                 if (await datasets.Names.ResolveAsync(name, ct) is { } taken) throw TableRename.Taken(taken);
                 await datasets.Access.EnsureMayTakeNameAsync(DataUse.Dataset(name), ct);

@@ -16,6 +16,9 @@ public sealed record DatasetColumn(string Name, string Type, bool Nullable)
     /// <summary>In a file, whether it has Parquet's null type, or lists of that. DuckDB reads that as INTEGER.</summary>
     internal bool IsUntyped { get; init; }
 
+    /// <summary>The type that PostgreSQL's dialect has declared, if it means more than <see cref="Type"/>.</summary>
+    internal string? PostgresType { get; init; }
+
     /// <summary>The SQL of its default; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Default { get; init; }

@@ -17,7 +17,7 @@ internal sealed class CallTranslator(ExpressionTranslator expressions)
     {
         if (call.Name == "setval") throw Errors.Unsupported("setval()", "An identity column continues after its highest value by itself.");
         if (call.IsInPublic && FunctionCatalogue.Instance.All.Contains(call.Name))
-            _context.Notify($"public.{call.Name}() is this app's own function, so its results may differ from your definition's.");
+            throw Errors.Unsupported($"Your own function public.{call.Name}()", "Remove public. to call the built-in one of that name.");
         if (call is { Name: "columns", Arguments: [Verbatim pattern] })
             return new Value(ColumnsCall + pattern.Sql[1..], SqlType.Unresolved);
         var clauses = new WindowTranslator(expressions).Translate(call);

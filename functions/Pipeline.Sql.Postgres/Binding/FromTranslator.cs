@@ -79,7 +79,7 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
 
     private BoundQuery Stored(TableName table)
     {
-        var columns = context.ColumnsOf(table)?.Select(column => new Column(column.Name, Value.Null(SqlType.OfColumn(column.Type))));
+        var columns = context.ColumnsOf(table)?.Select(column => new Column(column.Name, Value.Null(SqlType.OfColumn(column))));
         return new BoundQuery(table.Quoted, [.. columns ?? []], IsOpen: columns is null);
     }
 

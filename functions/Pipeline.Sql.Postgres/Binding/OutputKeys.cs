@@ -60,9 +60,9 @@ internal sealed class OutputKeys(ExpressionTranslator expressions, bool isOpen)
 
     private Value ValueOf(Expr key, int? position) => position is { } index ? _outputs[index].Value : expressions.Translate(key);
 
-    // A key that is a column of the result is written as its position, so that it is computed once.
+    // A key that is a column of the result is written as its position, so that it is computed once. That column may be padded.
     private static string Shorten(string key, Value value, int? position) =>
-        position is { } index && key == Key(value) ? SqlText.Number(index + 1) : key;
+        position is { } index && key == Key(value) && !PaddedText.IsIn(value.Type) ? SqlText.Number(index + 1) : key;
 
     private string? AsWritten(Expr key) => key switch
     {

@@ -30,7 +30,7 @@ internal sealed class PredicateTranslator(ExpressionTranslator expressions)
         var right = query.IsOpen ? [new Value("", SqlType.Unresolved)] : projection.Values.ConvertAll(_context.Casts.Resolve);
         if (left is [var single] && right is [var column] && Comparisons.IsComparison(comparison.Operator))
         {
-            var aligned = Comparisons.Align([single, column], _context);
+            var aligned = Comparisons.Align([single, column], _context, Comparisons.IsOrdering(comparison.Operator));
             var rows = query.IsOpen ? query.Sql : projection.Select([aligned[1]]);
             var quantifier = comparison.IsAll ? "ALL" : "ANY";
             return Value.Bool($"({aligned[0]} {comparison.Operator} {quantifier} ({rows}))");
@@ -62,7 +62,7 @@ internal sealed class PredicateTranslator(ExpressionTranslator expressions)
 
     private Value Between(Between between)
     {
-        var values = Comparisons.Align(expressions.Translate([between.Operand, between.Low, between.High]), _context);
+        var values = Comparisons.Align(expressions.Translate([between.Operand, between.Low, between.High]), _context, isOrdering: true);
         if (!between.IsSymmetric) return Value.Bool($"({values[0]} BETWEEN {values[1]} AND {values[2]})");
         return Value.Bool(Let(values, x => $"({x[0]} BETWEEN {x[1]} AND {x[2]} OR {x[0]} BETWEEN {x[2]} AND {x[1]})"));
     }

@@ -3,12 +3,16 @@ namespace Pipeline.Sql.Postgres;
 /// <summary>Translates queries: their CTEs, set operations, VALUES, ORDER BY and LIMIT.</summary>
 internal sealed class QueryTranslator(TranslationContext context)
 {
-    public BoundQuery Translate(Query query, Scope? outer)
+    /// <param name="query">The query.</param>
+    /// <param name="outer">The names around it.</param>
+    /// <param name="isShown">Whether its rows go to the client or to a file, and so have the padding of <c>char(n)</c>.</param>
+    public BoundQuery Translate(Query query, Scope? outer, bool isShown = false)
     {
         SqlNesting.EnsureStack();
         var scope = query.With is null && outer is not null ? outer : new Scope(outer, Source.None);
         var with = query.With is null ? "" : $"{Define(query.With, scope)} ";
-        var body = query is SelectQuery select ? new SelectTranslator(context, select, scope).Translate() : Ordered(query, scope);
+        var body = query is SelectQuery select
+            ? new SelectTranslator(context, select, scope, isShown).Translate() : Ordered(query, scope, isShown);
         var sql = with + body.Sql + Count("LIMIT", query.Limit, scope) + Count("OFFSET", query.Offset, scope);
         context.Count(sql);
         return body with { Sql = sql };
@@ -37,7 +41,7 @@ internal sealed class QueryTranslator(TranslationContext context)
         return query;
     }
 
-    private BoundQuery Ordered(Query query, Scope scope)
+    private BoundQuery Ordered(Query query, Scope scope, bool isShown)
     {
         var body = query switch
         {
@@ -46,13 +50,19 @@ internal sealed class QueryTranslator(TranslationContext context)
             PivotQuery pivot => Pivot(pivot, scope),
             _ => Describe((DescribeQuery)query, scope),
         };
+        if (isShown && !body.IsOpen && body.Columns.Any(column => PaddedText.IsIn(column.Value.Type)))
+        {
+            var projection = new Projection(body);
+            body = body with { Sql = projection.Select(projection.Values.ConvertAll(PaddedText.Pad)) };
+        }
+
         if (query.OrderBy.Count == 0) return body;
         var result = new Scope(scope, Source.None);
         result.Outputs.AddRange(
             body.Columns.Select(column => column with { Value = new Value(SqlText.Name(column.Name), column.Value.Type) }));
         var keys = new OutputKeys(new ExpressionTranslator(context, result), body.IsOpen);
         // After a set operation, DuckDB sorts only by plain columns.
-        var hasSortKeys = !body.IsOpen && body.Columns.Any(column => column.Value.Kind == Kind.Interval);
+        var hasSortKeys = !body.IsOpen && body.Columns.Any(column => column.Value.Kind == Kind.Interval || column.Value.Type.IsEnum);
         return body with { Sql = (hasSortKeys ? $"SELECT * FROM ({body.Sql})" : body.Sql) + keys.OrderBy(query.OrderBy) };
     }
 
@@ -108,7 +118,7 @@ internal sealed class QueryTranslator(TranslationContext context)
     private BoundQuery Widened(BoundQuery query)
     {
         var projection = new Projection(query);
-        var values = projection.Values.ConvertAll(value => context.Casts.To(
+        var values = projection.Values.ConvertAll(value => value.Type.Declared is not null ? value : context.Casts.To(
             value, value.Kind == Kind.Numeric ? SqlType.Decimal(SqlType.MaxPrecision, value.Type.Scale) : value.Type.Base));
         return new BoundQuery(projection.Select(values), [.. query.Columns.Zip(values, (column, value) => column with { Value = value })]);
     }

@@ -8,10 +8,12 @@ internal sealed class SelectTranslator
     private readonly Scope _scope;
     private readonly ExpressionTranslator _expressions;
     private readonly List<string> _items = [];
+    private readonly bool _isShown;
     private bool _isOpen;
 
-    public SelectTranslator(TranslationContext context, SelectQuery select, Scope outer)
+    public SelectTranslator(TranslationContext context, SelectQuery select, Scope outer, bool isShown)
     {
+        _isShown = isShown;
         _context = context;
         _select = select;
         _scope = new Scope(outer, new FromTranslator(context, outer).Translate(select.From));
@@ -84,6 +86,7 @@ internal sealed class SelectTranslator
         _scope.Outputs.Add(column);
         var value = column.Value is { Kind: Kind.Unknown, IsNull: true } ? Value.Null(SqlType.Text) : column.Value;
         if (_select is { IsDistinct: true, DistinctOn: [] }) value = Comparisons.Groupable(value);
+        if (_isShown) value = PaddedText.Pad(value);
         var name = SqlText.Name(column.Name);
         _items.Add(value.Sql == name ? name : $"{value} AS {name}");
         _context.Count(_items[^1]);

@@ -31,7 +31,8 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
     private string Translate(StatementPart part) => part switch
     {
         WithPart with => _queries.Define(with.With, _root),
-        QueryPart query => Result(query.Query).Sql,
+        QueryPart query => Result(query.Query, isShown: true).Sql,
+        DefinitionPart definition => Define(definition),
         InsertPart insert => Insert(insert),
         SourcesPart sources => AddSources(sources),
         ColumnTypePart column => AddColumn(column),
@@ -46,11 +47,28 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
     private ExpressionTranslator Expressions(bool seesTarget) =>
         new(context, new Scope(_root, seesTarget ? _target.And(_others) : _others));
 
-    private BoundQuery Result(Query query)
+    private BoundQuery Result(Query query, bool isShown = false)
     {
-        var result = _queries.Translate(query, _root);
+        var result = _queries.Translate(query, _root, isShown);
         return result.IsOpen || result.Columns.Count > 0
             ? result : throw Errors.Unsupported("A query without columns", "Select a constant.");
+    }
+
+    private string Define(DefinitionPart part)
+    {
+        var result = Result(part.Query);
+        var types = result.Columns.Select((column, i) => (Name: part.Names.ElementAtOrDefault(i) ?? column.Name, column.Value.Type))
+            .Where(column => (column.Type.Element ?? column.Type).Declared is not null).ToList();
+        foreach (var (name, type) in types)
+        {
+            PaddedText.EnsureHasLength(type);
+            if (!part.IsMaterialized && type.Element is null && !(result.IsOpen && part.Names.Count > 0)) continue;
+            throw Errors.Unsupported($"Storing an enum or char(n) in {(part.IsMaterialized ? "a materialized view" : "this way")}",
+                $"Cast {SqlText.Name(name)} to {(type.Element is null ? "text" : "text[]")}.");
+        }
+
+        var clause = PostgresType.ToSql(types.Select(column => (column.Name, column.Type.Declared)));
+        return $"{clause}{tokens.Text(part.Start, part.Start + 1)} {result.Sql}";
     }
 
     private string AddSources(SourcesPart part)
@@ -72,18 +90,21 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
         var expressions = new ExpressionTranslator(context, new Scope(_root, _target));
         return string.Join(", ", part.Items.Select(item => item.Value switch
         {
+            Star { Modifiers: null } when _target.Columns.Any(column => column.Value.Type.IsPadded) =>
+                string.Join(", ", _target.Columns.Select(column => Shown(column.Value, column.Name))),
             Star { Modifiers: null, Relation: var table } => table is null ? "*" : $"{SqlText.Name(table)}.*",
-            var value =>
-                $"{context.Casts.Resolve(expressions.Translate(value))} AS {SqlText.Name(item.Alias ?? expressions.NameOf(value))}",
+            var value => Shown(context.Casts.Resolve(expressions.Translate(value)), item.Alias ?? expressions.NameOf(value)),
         }));
+
+        static string Shown(Value value, string name) => $"{PaddedText.Pad(value)} AS {SqlText.Name(name)}";
     }
 
     private string AddColumn(ColumnTypePart part)
     {
-        var type = DeclaredTypes.OfColumn(part.Column, part.Type, context);
+        var stored = DeclaredTypes.OfColumn(part.Column, part.Type, context, out var type);
         var others = _target.Columns.Where(column => column.Name != part.Column);
         _target = _target with { Columns = [.. others, new Column(part.Column, new Value(SqlText.Name(part.Column), type))] };
-        return type.DuckDb;
+        return stored.PostgresType is { } declared ? $"{stored.Type} {declared.ToSql()}" : stored.Type;
     }
 
     private string Insert(InsertPart insert)

@@ -24,6 +24,8 @@ internal sealed class WindowTranslator(ExpressionTranslator expressions)
     // DISTINCT and the offsets of RANGE need the value itself as the key.
     private string OrderBy(IReadOnlyList<SortItem> items, List<Value> values, bool byValue)
     {
+        if (byValue && values.Exists(value => value.Type.IsEnum))
+            throw Errors.Unsupported("DISTINCT with ORDER BY an enum in an aggregate", "Leave out ORDER BY: DISTINCT sorts by itself.");
         var keys = items.Zip(values, (item, value) =>
             OutputKeys.Key(byValue ? value : Comparisons.SortKey(value, expressions.Context))
                 + OutputKeys.Direction(item, expressions.Context));

@@ -10,10 +10,10 @@ internal static class PartitionedTables
     {
         if (statement.PartitionedTable is not var (table, mayExist)) return null;
         var columns = statement.Parts.OfType<ColumnTypePart>()
-            .Select(part => new ColumnSchema(part.Column, DeclaredTypes.OfColumn(part.Column, part.Type, context).DuckDb)).ToList();
+            .Select(part => DeclaredTypes.OfColumn(part.Column, part.Type, context, out _)).ToList();
         var notice = $"{table.Quoted} is a view of the tables that ATTACH PARTITION names. It has no constraints, and takes no writes. "
             + "For a table, write PARTITIONED BY (columns) or CLUSTER BY (columns) instead.";
-        var sql = $"CREATE VIEW {(mayExist ? "IF NOT EXISTS " : "")}{table.Quoted} AS {QueryOf(columns, [])}";
+        var sql = $"CREATE VIEW {(mayExist ? "IF NOT EXISTS " : "")}{table.Quoted} {Definition(columns, [])}";
         return new Translation(sql, [], [], [notice, .. context.Notices]);
     }
 
@@ -36,17 +36,18 @@ internal static class PartitionedTables
         if (!TypesOf(columns).SetEquals(TypesOf(await catalog.ColumnsAsync(child, ct) ?? [])))
             throw Errors.Invalid($"{child.Quoted} must have the columns and types of {parent.Quoted}.", ErrorCodes.TypeMismatch);
         var partitions = view.Tables.Values.Union([(await catalog.ResolveAsync(child, ct)).Dataset], StringComparer.OrdinalIgnoreCase);
-        var sql = $"CREATE OR REPLACE VIEW {parent.Quoted} AS {QueryOf(columns, partitions)}";
+        var sql = $"CREATE OR REPLACE VIEW {parent.Quoted} {Definition(columns, partitions)}";
         return new Translation(sql, [], [], [$"The bounds of the partition {child.Quoted} are not enforced. For that, add a CHECK."]);
 
         static HashSet<(string, string)> TypesOf(IEnumerable<ColumnSchema> all) => [.. all.Select(column => (column.Name, column.Type))];
     }
 
-    private static string QueryOf(IReadOnlyList<ColumnSchema> columns, IEnumerable<string> partitions)
+    private static string Definition(IReadOnlyList<ColumnSchema> columns, IEnumerable<string> partitions)
     {
         var names = string.Join(", ", columns.Select(column => SqlText.Name(column.Name)));
         var sources = partitions.Select(name => name.Contains('.') ? SqlText.Name(name) : $"{SchemaNames.Public}.{SqlText.Name(name)}")
             .Prepend($"({SqlText.EmptySelect(columns)}) AS {ViewDefinition.PartitionedAlias}");
-        return string.Join(" UNION ALL ", sources.Select(source => $"SELECT {names} FROM {source}"));
+        var types = PostgresType.ToSql(columns.Select(column => (column.Name, column.PostgresType)));
+        return $"{types}AS {string.Join(" UNION ALL ", sources.Select(source => $"SELECT {names} FROM {source}"))}";
     }
 }

@@ -1,7 +1,7 @@
 namespace Pipeline.Sql.Postgres;
 
 /// <summary>
-/// Domains and enums. A column gets the base type and the constraints of its domain, or text and a check of the enum's labels.
+/// Domains and enums. A column gets the base type and the constraints of its domain, or the labels of its enum and a check of them.
 /// </summary>
 internal sealed class UserTypes(ISqlCatalog catalog, PostgresTranslator translator)
 {
@@ -32,21 +32,19 @@ internal sealed class UserTypes(ISqlCatalog catalog, PostgresTranslator translat
     }
 
     /// <summary>A table's definition without them, in PostgreSQL's dialect; null if it has none.</summary>
-    public async Task<(string Sql, List<string> Notices)?> ExpandAsync(TokenCursor tokens, StatementScanner statement, CancellationToken ct)
+    public async Task<string?> ExpandAsync(TokenCursor tokens, StatementScanner statement, CancellationToken ct)
     {
         var columns = statement.Parts.OfType<ColumnTypePart>().ToDictionary(part => part.Start, part => part.Column);
-        var (pieces, notices, next) = (new List<string>(), new List<string>(), 0);
+        var (pieces, next) = (new List<string>(), 0);
         foreach (var (start, (type, end)) in tokens.Types.OrderBy(one => one.Key))
         {
             if (await FindAsync(type, ct) is not { } definition) continue;
             var column = columns.GetValueOrDefault(start);
             pieces.AddRange(tokens.Text(next, start), column is null ? BaseTypeOf(definition) : ForColumn(definition, column));
             next = end;
-            if (column is not null && IsEnum(definition))
-                notices.Add($"The type of {SqlText.Name(column)} is text, with a check of its labels. It sorts and compares as text.");
         }
 
-        return next == 0 ? null : (string.Join(' ', pieces.Append(tokens.Text(next, tokens.Count))), notices);
+        return next == 0 ? null : string.Join(' ', pieces.Append(tokens.Text(next, tokens.Count)));
     }
 
     private static bool IsEnum(string definition) => definition.StartsWith($"{Enum} (", StringComparison.Ordinal);
@@ -70,7 +68,7 @@ internal sealed class UserTypes(ISqlCatalog catalog, PostgresTranslator translat
 
     private static string ForColumn(string definition, string column)
     {
-        if (IsEnum(definition)) return $"text check ({SqlText.Name(column)} in {definition[Enum.Length..]})";
+        if (IsEnum(definition)) return $"{definition} check ({SqlText.Name(column)} in {definition[Enum.Length..]})";
         var tokens = new TokenCursor(definition);
         var words = new List<string>();
         while (!tokens.AtEnd)

@@ -39,12 +39,25 @@ internal static class Aggregates
         var type = value.Kind == Kind.Unresolved ? value.Type : SqlType.ArrayOf(value.Type);
         if (!SortsImplicitly(call)) return new Value(call.Aggregate("array_agg", value), type);
         call.Context.Differs("An aggregate with DISTINCT sorts its values");
+        if (value.Type.IsEnum)
+        {
+            var positions = $"list_sort({call.Aggregate("array_agg", Enums.Position(value, value.Type))})";
+            return Map(new Value(positions, SqlType.ArrayOf(SqlType.Int4)), position => Enums.At(position.Sql, value.Type));
+        }
+
         return new Value($"list_sort({call.Aggregate("array_agg", Comparisons.Groupable(value))})", type);
     }
 
     /// <summary>An aggregate with WITHIN GROUP (ORDER BY value).</summary>
     public static Value OrderedSet(Call call, Value value, bool isDescending)
     {
+        if (value.Type.IsEnum && call.Name != "percentile_cont")
+        {
+            SqlNesting.EnsureStack();
+            var found = OrderedSet(call, Enums.Position(value, value.Type), isDescending);
+            return found.Kind == Kind.Array ? Map(found, position => Enums.At(position.Sql, value.Type)) : Enums.At(found.Sql, value.Type);
+        }
+
         if (call.Name == "mode") return new Value(WithinGroup("", Comparisons.Groupable(value)), value.Type);
         if (call.Count != 1) throw Errors.Invalid($"{call.Name}() takes a fraction, or an array of them.");
         if (value.Kind == Kind.Interval) throw Errors.Unsupported($"{call.Name}() of intervals", "Use extract(epoch from …).");
@@ -126,8 +139,8 @@ internal static class Aggregates
         return new Value($"CASE WHEN {varies} THEN {call.Aggregate(call.Name, call.Arguments)} END", SqlType.Float8);
     }
 
-    private static Value Extreme(Call call) => call[0].Kind != Kind.Interval ? OfOwnType(call)
-        : new Value(call.Aggregate($"arg_{call.Name}", call[0], Comparisons.SortKey(call[0], call.Context)), SqlType.Interval);
+    private static Value Extreme(Call call) => !Comparisons.NeedsSortKey(call[0].Type) ? OfOwnType(call)
+        : new Value(call.Aggregate($"arg_{call.Name}", call[0], Comparisons.SortKey(call[0], call.Context)), call[0].Type);
 
     private static Value OfOwnType(Call call)
     {

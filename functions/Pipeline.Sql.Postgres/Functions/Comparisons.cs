@@ -6,31 +6,49 @@ internal static class Comparisons
     public static bool IsComparison(string name) =>
         name is "=" or "<>" or "<" or "<=" or ">" or ">=" or "IS DISTINCT FROM" or "IS NOT DISTINCT FROM";
 
+    public static bool IsOrdering(string name) => name is "<" or "<=" or ">" or ">=";
+
     public static Value Compare(string name, Value left, Value right, TranslationContext context)
     {
-        var sides = Align([left, right], context);
-        var isOrdering = name is "<" or "<=" or ">" or ">=";
-        if (isOrdering && sides[0].Kind == Kind.Array) sides = sides.ConvertAll(ArrayFunctions.SortKey);
+        var sides = Align([left, right], context, IsOrdering(name));
+        if (IsOrdering(name) && sides[0].Kind == Kind.Array) sides = sides.ConvertAll(ArrayFunctions.SortKey);
         return Value.Bool($"({sides[0]} {name} {sides[1]})");
     }
 
     /// <summary>Converts values so that DuckDB compares them with each other as PostgreSQL does.</summary>
-    public static List<Value> Align(IReadOnlyList<Value> operands, TranslationContext context)
+    public static List<Value> Align(IReadOnlyList<Value> operands, TranslationContext context, bool isOrdering = false)
     {
         var widest = operands.MaxBy(operand => operand.Kind)!.Type;
         var literalType = operands[0].Kind == Kind.Unknown || operands[0].Type.IsNumber ? widest : operands[0].Type;
         var values = operands.Select(operand => context.Casts.Resolve(operand, literalType)).ToList();
         values.ForEach(value => EnsureComparable(value.Type));
+        if (isOrdering) values.ForEach(value => Enums.EnsureIsNoArray(value.Type));
+        if (isOrdering && values.Find(value => value.Type.IsEnum) is { } label)
+            return values.ConvertAll(value => Enums.Position(value, label.Type));
+        if (values.Exists(value => value.Type.IsPadded)) return values.ConvertAll(PaddedText.Comparable);
         if (values.TrueForAll(value => value.Type.IsNumber)) return AlignNumbers(values, context);
         if (values.TrueForAll(value => value.Kind == Kind.Interval)) return values.ConvertAll(value => SortKey(value, context));
         var needsZone = widest.Kind == Kind.TimestampTz && context.Zone != Zone.Utc;
         return needsZone || widest.Kind == Kind.Array ? context.Casts.Unify(values) : values;
     }
 
+    /// <summary>Whether DuckDB would sort the values of a type in another order.</summary>
+    public static bool NeedsSortKey(SqlType type)
+    {
+        Enums.EnsureIsNoArray(type);
+        return type.Kind == Kind.Interval || type.IsEnum;
+    }
+
     /// <summary>What to sort a value by. To DuckDB, '1 day -2 hours' is longer than '23 hours'.</summary>
     public static Value SortKey(Value value, TranslationContext context)
     {
-        if (value.Kind != Kind.Interval) return value;
+        if (!NeedsSortKey(value.Type)) return value;
+        if (value.Type.IsEnum)
+        {
+            context.Differs("An enum sorts in the order of its labels");
+            return Enums.Position(value, value.Type);
+        }
+
         context.Differs("Intervals compare by their total length");
         return new Value($"epoch_us({value})", SqlType.Int8);
     }

@@ -20,11 +20,11 @@ internal static class Conditionals
         var type = values[0].Type;
         if (call.Name == "coalesce") return new Value($"coalesce({string.Join(", ", values)})", type);
         Comparisons.EnsureComparable(type);
-        if (type.Kind != Kind.Interval) return new Value($"{call.Name}({string.Join(", ", values)})", type);
+        if (!Comparisons.NeedsSortKey(type)) return new Value($"{call.Name}({string.Join(", ", values)})", type);
         return new Value(Lambdas.Let(Value.Array(values, type), all =>
         {
-            var lengths = Lambdas.Map(all, interval => Comparisons.SortKey(interval, call.Context));
-            return $"list_extract({all}, list_position({lengths}, list_{(call.Name == "least" ? "min" : "max")}({lengths})))";
+            var keys = Lambdas.Map(all, value => Comparisons.SortKey(value, call.Context));
+            return $"list_extract({all}, list_position({keys}, list_{(call.Name == "least" ? "min" : "max")}({keys})))";
         }), type);
     }
 

@@ -26,6 +26,7 @@ internal static class FunctionTable
     public static Value Apply(string name, IReadOnlyList<Value> arguments, TranslationContext context, CallClauses? clauses = null)
     {
         clauses ??= CallClauses.None;
+        if (arguments is [var first, ..] && PaddedText.IsSeenBy(name)) arguments = [PaddedText.Pad(first), .. arguments.Skip(1)];
         var candidates = (s_overloads.GetValueOrDefault(name) ?? []).FindAll(overload => Takes(overload, arguments));
         var isUndecided = candidates.Count != 1 && arguments.Any(argument => argument.Kind == Kind.Unresolved);
         if (isUndecided && char.IsLetter(name[0]) && FunctionCatalogue.Instance.All.Contains(name))

@@ -24,7 +24,7 @@ internal static class JsonBuilders
     public static Value ToJson(Value value, TranslationContext context)
     {
         SqlNesting.EnsureStack();
-        value = context.Casts.Resolve(value);
+        value = PaddedText.Pad(context.Casts.Resolve(value));
         if (value.Type.IsJson) return value.As(s_built);
         if (value.Kind == Kind.Array) return ArrayToJson(value, ",", context);
         if (value.Kind is Kind.Other or Kind.Unresolved or Kind.Text or Kind.Bool) return new Value($"to_json({value})", s_built);

@@ -10,8 +10,14 @@ internal abstract record StatementPart
 
 internal sealed record WithPart(WithClause With) : StatementPart;
 
-/// <summary>A query whose rows are returned or exported, or that defines a table or view.</summary>
+/// <summary>A query whose rows are returned or exported.</summary>
 internal sealed record QueryPart(Query Query) : StatementPart;
+
+/// <summary>AS and the query that defines a table or a view.</summary>
+/// <param name="Query">The query.</param>
+/// <param name="Names">The names that the statement gives the first columns.</param>
+/// <param name="IsMaterialized">Whether it defines a materialized view.</param>
+internal sealed record DefinitionPart(Query Query, IReadOnlyList<string> Names, bool IsMaterialized) : StatementPart;
 
 /// <summary>The rows of an INSERT, for the listed columns or else for all.</summary>
 internal sealed record InsertPart(Query Query, IReadOnlyList<string> Columns, bool IsByName) : StatementPart;

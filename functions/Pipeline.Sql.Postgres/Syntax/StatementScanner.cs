@@ -170,16 +170,18 @@ internal sealed class StatementScanner(TokenCursor tokens)
         var isPlainTable = tokens.Index == 1 && tokens.At("table");
         tokens.AcceptAny("or replace", "or refresh");
         tokens.AcceptAny("global", "local");
-        tokens.AcceptAny("temporary", "temp", "unlogged", "materialized");
+        var isMaterialized = tokens.AcceptAny("temporary", "temp", "unlogged", "materialized") == "materialized";
         var isSink = tokens.At("sink");
         if (tokens.AcceptAny("table", "view", "sink") is null) return;
         var mayExist = tokens.Accept("if not exists");
         var name = _queries.From.ParseTableName();
         var afterName = tokens.Index;
+        var names = tokens.At("(") && tokens.Symbol(2) is "," or ")" ? tokens.ListInParentheses(tokens.Name) : [];
         while (!tokens.AtEnd && !tokens.At("as")) tokens.Skip();
-        if (tokens.Accept("as"))
+        if (tokens.At("as"))
         {
-            Add(() => new QueryPart(_queries.Parse()));
+            if (isSink) tokens.Next();
+            Add(() => tokens.Accept("as") ? new DefinitionPart(_queries.Parse(), names, isMaterialized) : new QueryPart(_queries.Parse()));
             ExpectEnd("with");
             return;
         }

@@ -19,6 +19,7 @@ internal sealed class Casts(TranslationContext context)
         SqlNesting.EnsureStack();
         if (type.Kind == Kind.Unresolved || value.Kind == Kind.Unresolved) return value;
         if (value.IsNull) return NullOf(value, type);
+        if (type.Declared is not null && value.Kind == Kind.Text) return value.As(type);
         if (value is { Kind: Kind.Unknown or Kind.Text, Constant: { } text }) return FromLiteral(text, type);
         if (value.Type.IsNumber && type.IsNumber) return Numerics.Convert(value, type);
         if (value.Kind == Kind.Array && type.Element is { } element) return ToArray(value, element);
@@ -34,7 +35,13 @@ internal sealed class Casts(TranslationContext context)
     public Value Resolve(Value value) => value.Kind == Kind.Unknown ? To(value, SqlType.Text) : value;
 
     /// <summary>An untyped literal as the type of what stands beside it, and any other value as it is.</summary>
-    public Value Resolve(Value value, SqlType beside) => value.Kind == Kind.Unknown ? To(value, beside.Base) : value;
+    public Value Resolve(Value value, SqlType beside) => value switch
+    {
+        { Kind: not Kind.Unknown } => value,
+        { Constant: { } label } when beside.IsEnum => Enums.Literal(label, beside),
+        { Constant: { } text } when beside.IsPadded => PaddedText.Literal(text),
+        _ => To(value, beside.Declared is null ? beside.Base : beside),
+    };
 
     /// <summary>Converts values to their common type, as for CASE, UNION and VALUES. DuckDB's own rule can drop decimal places.</summary>
     public List<Value> Unify(IReadOnlyList<Value> values)
@@ -50,6 +57,8 @@ internal sealed class Casts(TranslationContext context)
     {
         if (value is { IsNull: true, Parameter: 0 }) return Value.Null(SqlType.Unknown);
         var isExact = column.Kind == Kind.Text || (value.Type.IsDateOrTimestamp && column.IsDateOrTimestamp);
+        // A default is also written by what is no statement, and so does not remove the padding.
+        if (column.IsPadded && value is { Kind: Kind.Unknown or Kind.Text, Constant: { } padded }) return PaddedText.Literal(padded);
         var assigned = isExact ? To(value, column.Base) : Resolve(value, column);
         if (assigned.Type.IsNumber && column.IsNumber && IsRounded(assigned, column)) return To(assigned, column);
         // A long VALUES list is planned fastest with plain strings.
@@ -98,6 +107,7 @@ internal sealed class Casts(TranslationContext context)
                 Rounding = SqlType.RoundingOf(one, other),
             },
             Kind.Approximate => other,
+            Kind.Text when one.IsPadded && other.IsPadded => PaddedText.Mixed,
             Kind.Json => other with { PrintsAlike = printsAlike },
             _ => other.Base,
         };

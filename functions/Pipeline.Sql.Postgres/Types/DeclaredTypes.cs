@@ -5,10 +5,7 @@ namespace Pipeline.Sql.Postgres;
 /// <summary>The types that casts and column definitions name, with their lengths and precisions.</summary>
 internal static class DeclaredTypes
 {
-    private const int MaxTimePrecision = 6;
-
-    // Microseconds from 1970 to 2000, from where PostgreSQL rounds timestamps away.
-    private const long PostgresEpoch = 946_684_800 * IntervalLiteral.Second;
+    private const int MaxTimePrecision = PostgresType.MaxTimePrecision;
 
     public static string ToDuckDb(TypeName name) => Find(name)?.DuckDb ?? DuckDbText(name);
 
@@ -26,29 +23,51 @@ internal static class DeclaredTypes
         if (value.Kind == Kind.Unresolved) return value.As(type == SqlType.AnyNumeric ? SqlType.Approximate : type);
         if (!value.Type.IsExact && type.IsExact) context.Differs("A cast to an integer or numeric rounds and checks differently");
         if (name.Name == "char" && value.Type.IsNumber) throw Errors.Unsupported("A cast from a number to \"char\"", "Use chr().");
+        if (value.Type.IsPadded && name is { Name: "bpchar", Modifiers: [], Dimensions: 0 }) return value;
         var cast = context.Casts.To(value, type);
         if (name.Dimensions == 0) return Constrain(cast, name);
         return name.Modifiers.Count == 0 && name.Name != "bpchar" ? cast : Map(cast, element => Constrain(element, name));
     }
 
-    /// <summary>The type of a new column. Where it stores other values than PostgreSQL's would, a notice says so.</summary>
-    public static SqlType OfColumn(string column, TypeName name, TranslationContext context)
+    /// <summary>A new column as it is stored, and the type of its values. A notice says what it cannot do.</summary>
+    public static ColumnSchema OfColumn(string column, TypeName name, TranslationContext context, out SqlType type)
     {
         NoteDifferences(name, context);
         var notice = (name.Name, name.Modifiers) switch
         {
             ("numeric", []) => "numeric(38,10); a value with more digits is rejected. Declare a precision and scale to choose another",
-            ("varchar", [_]) => "text, of any length. To limit the length, add a CHECK",
-            ("bpchar", _) => "text, of any length and without padding",
+            ("varchar", [_]) when name.Dimensions > 0 => "text[], with elements of any length. To limit the length, add a CHECK",
             ("tsvector", _) => "text, which keeps each value as it was written. There is no text search",
             ("jsonb", _) => "json, which keeps each document as it was written",
-            ("timestamp" or "timestamptz" or "time" or "interval", [< MaxTimePrecision]) => $"{name.Name}, which keeps microseconds",
             _ => null,
         };
         if (notice is not null) context.ChangesType(column, notice);
-        var type = Find(name.Name == "tsvector" ? name with { Name = "text" } : name);
-        if (type is null) return SqlType.Unresolved with { DuckDb = DuckDbText(name) };
-        return SqlType.FromDuckDb(type.DuckDb);
+        var declared = DeclaredBy(name);
+        if (name.Dimensions > 0 && declared?.Name is not (null or "varchar" or "jsonb"))
+            throw Errors.Unsupported($"An array of {name.Sql}", "Use an array of text, or leave out the precision.");
+        var found = Find(name.Name == "tsvector" || declared?.IsEnum == true ? name with { Name = "text" } : name);
+        var stored = new ColumnSchema(column, found?.DuckDb ?? DuckDbText(name)) { PostgresType = name.Dimensions == 0 ? declared : null };
+        type = found is null ? SqlType.Unresolved with { DuckDb = stored.Type }
+            : stored.PostgresType is null ? SqlType.FromDuckDb(stored.Type) : SqlType.OfColumn(stored);
+        return stored;
+    }
+
+    private static PostgresType? DeclaredBy(TypeName name) => PostgresType.Parse((name.Name, name.Modifiers) switch
+    {
+        ("enum", _) => $"enum({string.Join(", ", LabelsOf(name))})",
+        ("bpchar", [var length]) => $"char({length})",
+        ("bpchar", _) => throw Errors.Unsupported("A column of bpchar without a length", "Use char(n) or text."),
+        ("timestamptz", [var places]) => $"timestamp({places})",
+        (_, [var size]) => $"{name.Name}({size})",
+        _ => name.Name,
+    });
+
+    private static IEnumerable<string> LabelsOf(TypeName name)
+    {
+        for (var tokens = new TokenCursor(name.Sql); !tokens.AtEnd;)
+        {
+            if (tokens.Next() is { Kind: TokenKind.String } label) yield return SqlText.Literal(label.Text);
+        }
     }
 
     // Null for a type that only DuckDB has.
@@ -108,9 +127,6 @@ internal static class DeclaredTypes
             x.Sql)));
 
     /// <summary>Rounds a timestamp to some decimal places of its seconds.</summary>
-    public static Value RoundTimestamp(Value time, int places) => Value.Cast(Let(time.As(SqlType.Timestamp), x =>
-    {
-        var rounded = $"round(CAST(epoch_us({x}) - {PostgresEpoch} AS DECIMAL(38,0)), {places - MaxTimePrecision})";
-        return $"coalesce(make_timestamp(CAST({rounded} AS BIGINT) + {PostgresEpoch}), {x})";
-    }), time.Type.Base);
+    public static Value RoundTimestamp(Value time, int places) =>
+        Value.Cast(Let(time.As(SqlType.Timestamp), x => $"coalesce({PostgresType.Round(x.Sql, places)}, {x})"), time.Type.Base);
 }

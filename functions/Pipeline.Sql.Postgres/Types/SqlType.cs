@@ -94,6 +94,13 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
 
     public Rounding Rounding { get; init; }
 
+    /// <summary>For text, the type that <see cref="Enums"/> or <see cref="PaddedText"/> applies; otherwise null.</summary>
+    public PostgresType? Declared { get; init; }
+
+    public bool IsEnum => Declared?.IsEnum == true;
+
+    public bool IsPadded => Declared?.IsPadded == true;
+
     public bool IsRounded => Rounding != Rounding.None;
 
     public int IntegerDigits => Precision - Scale;
@@ -147,8 +154,10 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
     public static Rounding RoundingOf(SqlType one, SqlType other) => one.Rounding > other.Rounding ? one.Rounding : other.Rounding;
 
     /// <summary>The type of a table's column. In PostgreSQL, each value of a plain <c>numeric</c> has a scale of its own.</summary>
-    public static SqlType OfColumn(string type) => FromDuckDb(type) switch
+    public static SqlType OfColumn(ColumnSchema column) => FromDuckDb(column.Type) switch
     {
+        var text when column.PostgresType is { IsEnum: true } or { IsPadded: true } => text with { Declared = column.PostgresType },
+        _ when column.PostgresType?.Name == "jsonb" => Jsonb,
         var number when number == StoredNumeric => number with { PrintsAlike = false },
         var array when array.Element == StoredNumeric => array with { Element = StoredNumeric with { PrintsAlike = false } },
         var other => other,

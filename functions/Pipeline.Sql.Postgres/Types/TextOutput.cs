@@ -33,7 +33,7 @@ internal sealed class TextOutput(TranslationContext context)
     /// <summary>A value as concat() and format() print it. Unlike a cast, they abbreviate booleans.</summary>
     public Value PrintShort(Value value)
     {
-        if (value.Kind != Kind.Bool) return context.Casts.To(value, SqlType.Text);
+        if (value.Kind != Kind.Bool) return context.Casts.To(PaddedText.Pad(value), SqlType.Text);
         context.Differs("concat() prints a boolean as t or f");
         return Value.Text($"left(CAST({value} AS VARCHAR), 1)");
     }

@@ -44,6 +44,10 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RestartsIdentity { get; init; }
 
+    /// <summary>Whether a TRUNCATE has CASCADE, which asks to empty the tables whose foreign keys reference its target.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TruncatesReferrers { get; init; }
+
     /// <summary>Whether it drops its target.</summary>
     public bool Drops => Action is CatalogAction.DropTable or CatalogAction.DropView or CatalogAction.DropMaterializedView;
 

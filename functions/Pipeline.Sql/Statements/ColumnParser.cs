@@ -61,10 +61,11 @@ internal sealed class ColumnParser(SqlTokens tokens)
     {
         RejectGenerated();
         if (_columns.ContainsKey(column)) throw tokens.Error($"The column '{column}' is defined twice.", ErrorCodes.DuplicateColumn);
-        var type = tokens.Until("a type", ["NULL", .. s_options]);
+        var type = tokens.Until("a type", ["NULL", PostgresType.Keywords, .. s_options]);
         var serial = IdentityColumn.TypeOfSerial(type.Text.ToUpperInvariant());
         _columns[column] = serial ?? type.ToString();
         if (serial is not null) Edits.Add(new SetIdentity(column, IsAlways: false));
+        if (tokens.Accept(PostgresType.Keywords)) Edits.Add(SetPostgresType.Parse(column, tokens));
     }
 
     /// <summary>Reads what follows GENERATED.</summary>

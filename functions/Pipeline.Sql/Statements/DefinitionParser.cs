@@ -82,6 +82,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var timing = new TimingParser(tokens).Clauses();
         tokens.Accept("ON COMMIT PRESERVE ROWS");
         RejectTableOptions();
+        definition.Edits.AddRange(PostgresTypes() ?? []);
         var query = declaresTypes ? definition.Query : AsQuery(names);
         if (tokens.Accept("WITH NO DATA")) query = $"SELECT * FROM ({query}) LIMIT 0";
         tokens.Accept("WITH DATA");
@@ -127,7 +128,14 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         return new ViewStatement(target, action, query, partitionBy) { Stream = options, Checks = checks, Timing = timing };
     }
 
-    private CatalogStatement CreateView(bool orReplace) => Head(orReplace) with { Query = AsQuery(ColumnNames()) };
+    private CatalogStatement CreateView(bool orReplace)
+    {
+        var (head, names) = (Head(orReplace), ColumnNames());
+        return head with { Edits = PostgresTypes(), Query = AsQuery(names) };
+    }
+
+    private List<SetPostgresType>? PostgresTypes() =>
+        tokens.Accept(PostgresType.ListKeywords) ? tokens.List(() => SetPostgresType.Parse(tokens.ColumnName(), tokens)) : null;
 
     private CatalogStatement Head(bool orReplace)
     {
@@ -203,7 +211,6 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         return new CatalogStatement(tokens.TableName(TableRole.Created), isTable ? CatalogAction.UndropTable : CatalogAction.UndropView);
     }
 
-    // CASCADE concerns foreign keys, which are not enforced.
     private CatalogStatement Truncate()
     {
         tokens.Accept("ONLY");
@@ -211,8 +218,8 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         RejectList("TRUNCATE");
         var restarts = tokens.Accept("RESTART IDENTITY");
         if (!restarts) tokens.Accept("CONTINUE IDENTITY");
-        Behavior(tokens);
-        return new CatalogStatement(target, CatalogAction.Truncate) { RestartsIdentity = restarts };
+        var cascades = Behavior(tokens) == DropBehavior.Cascade;
+        return new CatalogStatement(target, CatalogAction.Truncate) { RestartsIdentity = restarts, TruncatesReferrers = cascades };
     }
 
     private void RejectList(string statement)

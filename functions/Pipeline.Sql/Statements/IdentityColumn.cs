@@ -20,6 +20,10 @@ internal static partial class IdentityColumn
 
     public static string DefaultOf(string sequence) => $"nextval({SqlText.Literal(sequence)})";
 
+    /// <summary>The name of the sequence in the default of one, in lower case and without quotes.</summary>
+    public static string SequenceOf(string value) =>
+        value["nextval('".Length..^"')".Length].Replace("\"", "", StringComparison.Ordinal).ToLowerInvariant();
+
     /// <summary>The type behind a keyword such as SERIAL; null for other words.</summary>
     public static string? TypeOfSerial(string keyword) => keyword switch
     {

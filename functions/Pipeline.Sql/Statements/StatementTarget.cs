@@ -7,6 +7,9 @@ namespace Pipeline.Sql;
 internal sealed record StatementTarget(
     TableSchema Schema, IReadOnlyDictionary<string, string> Defaults, IReadOnlyCollection<string> Pseudonymised)
 {
+    /// <summary>The types of the columns that have one.</summary>
+    public IReadOnlyDictionary<string, PostgresType>? PostgresTypes { get; init; }
+
     /// <summary>The column that a statement names.</summary>
     /// <exception cref="SqlException">There is none.</exception>
     public ColumnSchema Column(string name) => Schema.Columns.FirstOrDefault(column => NameScope.Same(column.Name, name))
@@ -41,8 +44,12 @@ internal sealed record StatementTarget(
     /// <param name="value">An expression; null writes the column's default.</param>
     /// <param name="type">Its type; null if that is the column's.</param>
     /// <param name="column">The column.</param>
-    public string Cast(string? value, string? type, ColumnSchema column) =>
-        LosslessCast.Of(value ?? DefaultOf(column), type ?? column.Type, column);
+    public string Cast(string? value, string? type, ColumnSchema column)
+    {
+        var cast = LosslessCast.Of(value ?? DefaultOf(column), type ?? column.Type, column);
+        var isPseudonym = Pseudonymised.Contains(column.Name, StringComparer.OrdinalIgnoreCase);
+        return !isPseudonym && PostgresTypes?.GetValueOrDefault(column.Name) is { } declared ? declared.Fit(cast, column) : cast;
+    }
 
     /// <summary>The SQL of a column's default.</summary>
     /// <exception cref="SqlException">It is an identity column, and no numbers were drawn for it.</exception>

@@ -10,6 +10,7 @@ namespace Pipeline.Sql;
 [JsonDerivedType(typeof(SetNotNull), "setNotNull")]
 [JsonDerivedType(typeof(SetDefault), "setDefault")]
 [JsonDerivedType(typeof(SetIdentity), "setIdentity")]
+[JsonDerivedType(typeof(SetPostgresType), "setPostgresType")]
 [JsonDerivedType(typeof(SetComment), "setComment")]
 [JsonDerivedType(typeof(SetOption), "setOption")]
 internal abstract record TableEdit;
@@ -43,6 +44,15 @@ internal sealed record SetDefault(string Column, string? Value) : TableEdit;
 
 /// <summary>GENERATED … AS IDENTITY, or a type such as SERIAL.</summary>
 internal sealed record SetIdentity(string Column, bool IsAlways) : TableEdit;
+
+/// <summary>Gives a column a <see cref="PostgresType"/>, or with null removes it.</summary>
+internal sealed record SetPostgresType(string Column, string? Type) : TableEdit
+{
+    /// <summary>Parses the type, which is a string.</summary>
+    public static SetPostgresType Parse(string column, SqlTokens tokens) =>
+        CommentParser.Text(tokens) is var text && PostgresType.Parse(text) is not null ? new(column, text)
+            : throw tokens.Error("Write the type as SHOW CREATE TABLE does, such as 'char(5)'.");
+}
 
 /// <summary>An option of <c>SET (…)</c>, <c>WITH (…)</c> or <c>TBLPROPERTIES (…)</c>. A null value removes the option.</summary>
 internal sealed record SetOption(string Name, string? Value) : TableEdit

@@ -28,6 +28,10 @@ internal sealed record ViewDefinition(string Query, IReadOnlyDictionary<string, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? ColumnComments { get; init; }
 
+    /// <summary>The <see cref="PostgresType"/> of each column that has one; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? PostgresTypes { get; init; }
+
     /// <summary>The name under which a job reads a dataset on behalf of a view. No name in the job's own query hides it.</summary>
     public static string SourceName(string dataset) => dataset + SourceSuffix;
 

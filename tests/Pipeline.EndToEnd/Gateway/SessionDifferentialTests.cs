@@ -164,14 +164,13 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
             "alter table whole attach partition late default",
             "insert into early values (1950, null, 'it''s large', $$'a':1$$); insert into late default values",
             "select born, died, size::text, words::text from whole order by born",
+            "select min(size), max(size) from whole",
             "create domain unused as text; drop domain unused; drop type if exists unused",
         ];
-        string[] failures = ["insert into late (died) values (1800)", "drop domain unused"];
+        string[] failures = ["insert into late (died) values (1800)", "insert into late (size) values ('huge')", "drop domain unused"];
 
         foreach (var sql in statements) Assert.True(await CompareAsync(postgres.Connection, ours, sql));
         foreach (var sql in failures) Assert.False(await CompareAsync(postgres.Connection, ours, sql));
-
-        Assert.Equal(PostgresErrorCodes.CheckViolation, (await ours.FailsAsync("insert into late (size) values ('huge')")).SqlState);
     }
 
     [Theory]
@@ -210,13 +209,10 @@ public sealed class SessionDifferentialTests(GatewaySite site, ITestOutputHelper
     public async Task FunctionsOfADump_AreNotReplacedSilently()
     {
         await using var ours = await site.OpenPostgresAsync("submitter");
-        var warnings = new List<string>();
-        ours.Notice += (_, e) => warnings.Add(e.Notice.MessageText);
 
-        await using var command = new NpgsqlCommand("select public.group_concat(x) from (values ('a')) v (x)", ours);
-        await command.ExecuteNonQueryAsync();
+        var error = await ours.FailsAsync("select public.group_concat(x) from (values ('a')) v (x)");
 
-        Assert.Contains(warnings, warning => warning.StartsWith("public.group_concat() is this app's own", StringComparison.Ordinal));
+        Assert.Contains("Remove public.", error.MessageText, StringComparison.Ordinal);
         Assert.Contains("highest value", (await ours.FailsAsync("select pg_catalog.setval('public.s', 5, true)")).MessageText);
     }
 

@@ -74,11 +74,11 @@ public sealed class BorderTests(DialectSite site)
         var notices = new List<string>();
         connection.Notice += (_, notice) => notices.Add(notice.Notice.MessageText);
 
-        await connection.ExecuteAsync("create table pasted (id int, a varchar(5), b varchar(9), price numeric)");
+        await connection.ExecuteAsync("create table pasted (id int, a jsonb, b jsonb, c varchar(9), price numeric)");
 
         Assert.Collection(
             notices,
-            notice => Assert.StartsWith("The type of \"a\", \"b\" is text", notice, StringComparison.Ordinal),
+            notice => Assert.StartsWith("The type of \"a\", \"b\" is json", notice, StringComparison.Ordinal),
             notice => Assert.StartsWith("The type of \"price\" is numeric(38,10)", notice, StringComparison.Ordinal));
     }
 

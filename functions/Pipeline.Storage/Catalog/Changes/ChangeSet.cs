@@ -26,7 +26,12 @@ internal sealed record ChangeSet(IReadOnlyList<ColumnSchema> Columns, IReadOnlyL
 
         if (rewrites) EnsureHasMetadata(dataset);
         var defaults = dataset.Columns.Where(column => column.Default is not null).DistinctBy(column => column.Name);
-        return new StatementTarget(schema, defaults.ToDictionary(column => column.Name, column => column.Default!), pseudonymised);
+        var declared = dataset.Columns.Select(column => (column.Name, Type: PostgresType.Parse(column.PostgresType, column.Type)))
+            .Where(column => column.Type is not null).DistinctBy(column => column.Name);
+        return new StatementTarget(schema, defaults.ToDictionary(column => column.Name, column => column.Default!), pseudonymised)
+        {
+            PostgresTypes = declared.ToDictionary(column => column.Name, column => column.Type!),
+        };
     }
 
     /// <summary>Checks that scans of a dataset can compute <see cref="MetadataColumns"/>.</summary>

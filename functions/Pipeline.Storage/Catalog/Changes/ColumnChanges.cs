@@ -32,7 +32,8 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
                 break;
         }
 
-        await editor.ApplyAsync(statement.Edits ?? [], table, ct);
+        TableEdit[] reset = statement.Action == CatalogAction.WidenColumn ? [new SetPostgresType(statement.Column!, null)] : [];
+        await editor.ApplyAsync([.. reset, .. statement.Edits ?? []], table, ct);
         change = change with { Definition = editor.Result, Notices = editor.Notices };
         var backfills = statement.Action == CatalogAction.AddColumn && change.Definition.Columns[^1].Default is not null;
         return backfills ? change with { Operation = DeltaOperations.Backfill } : change;
@@ -73,9 +74,19 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
             throw new StorageException($"Cannot change column '{column.Name}' of dataset '{table.Dataset}': {obstacle}.");
         if (statement.Action == CatalogAction.WidenColumn)
         {
+            var (earlier, declared) = (PostgresType.Parse(ColumnDefinition.PostgresTypeOf(column)), DeclaredBy(statement));
+            if (table.Files.Count > 0 && declared?.Keeps(earlier) == false)
+            {
+                throw new StorageException($"Converting the values of column '{column.Name}' to {declared} is not supported. "
+                    + "Add a column of that type, fill it with UPDATE, and drop the old one.")
+                {
+                    Code = ErrorCodes.NotSupported,
+                };
+            }
+
+            if (type == column.SqlType) return declared == earlier ? null : change;
             change = change with { Columns = [new ColumnSchema(column.Name, type!)] };
-            if (BecomesDecimal(column, type!)) change = change with { Retyped = [column.Name], Narrows = true };
-            return type == column.SqlType ? null : change;
+            return BecomesDecimal(column, type!) ? change with { Retyped = [column.Name], Narrows = true } : change;
         }
 
         return statement.NewName is { } newName && Find(table, newName) is { } other && other != column ? throw Taken(table, newName)
@@ -106,6 +117,9 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
         return statement.NewName is null && table.Columns.Count == partitions.Count + 1
             ? "no column would be left for the data files. Drop the table instead" : null;
     }
+
+    private static PostgresType? DeclaredBy(CatalogStatement statement) =>
+        PostgresType.Parse(statement.Edits?.OfType<SetPostgresType>().FirstOrDefault()?.Type);
 
     // Amounts in text files are inferred as DOUBLE, or as BIGINT while they are whole.
     private static bool BecomesDecimal(DeltaColumn column, string type) =>

@@ -135,8 +135,9 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     private (string Copy, string Original) PathsOf(DeltaAdd file) =>
         (DeltaPath.ToObject(name, Log.PathOf(file.Path)), DeltaPath.ToObject(table.Dataset, file.Path));
 
-    private Task IndexAsync(CancellationToken ct) => ViewIndex.IsView(table.Metadata)
-        ? new ViewIndex(_store).AddViewAsync(name, ct) : new ViewIndex(_store).AddTableAsync(name, ct);
+    private Task IndexAsync(CancellationToken ct) => Task.WhenAll(
+        ViewIndex.IsView(table.Metadata) ? new ViewIndex(_store).AddViewAsync(name, ct) : new ViewIndex(_store).AddTableAsync(name, ct),
+        new LinkIndex(_store).AddAsync(name, TableDefinition.Of(table), null, ct));
 
     private async Task CopyCountersAsync(CancellationToken ct)
     {

@@ -349,7 +349,7 @@ public sealed class TableCommitter(
         return result;
     }
 
-    // Writes the commit, and keeps the index of views and the uniqueness of names.
+    // Writes the commit, and keeps the indexes of views and links, and the uniqueness of names.
     private async Task<CommitResult> WriteAsync(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, List<DeltaAction> actions,
         CancellationToken ct)
@@ -357,6 +357,8 @@ public sealed class TableCommitter(
         var index = new ViewIndex(store);
         var isView = actions.Exists(action => ViewIndex.IsView(action.MetaData));
         if (isView && !ViewIndex.IsView(before?.Metadata)) await index.AddViewAsync(dataset, ct);
+        if (change.Definition is { } definition)
+            await new LinkIndex(store).AddAsync(dataset, definition, before is null ? null : TableDefinition.Of(before), ct);
         var start = before is null ? (await relations.ProbeAsync(dataset, ct)).Unused?.Start : null;
         if (change.Key is { } key) await key.EnsureIsNewAsync(store, listing.Log, before?.Layout.FirstEntry ?? start ?? long.MaxValue, ct);
         if (before is not null) return await CommitAsync();

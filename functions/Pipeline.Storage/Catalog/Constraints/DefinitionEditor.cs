@@ -112,6 +112,9 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
             case SetDefault value:
                 await SetAsync(value, ct);
                 break;
+            case SetPostgresType declared:
+                _columns[declared.Column] = Column(declared.Column) with { PostgresType = declared.Type };
+                break;
             case SetComment { Column: { } column } comment:
                 _columns[column] = Column(column) with { Comment = comment.Text };
                 break;
@@ -138,7 +141,8 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
         var columns = key.Columns.Select(name => Column(name).Name).ToList();
         var added = new ForeignKeyConstraint(NewName(key.Name, $"{string.Join('_', columns)}_fkey"), columns, key.References);
         _constraints = _constraints with { ForeignKeys = [.. _constraints.ForeignKeys ?? [], added] };
-        Notices.Add($"The foreign key '{added.Name}' is recorded, but not enforced: no write checks it, and no change cascades.");
+        Notices.Add($"The foreign key '{added.Name}' is recorded, but not enforced: no write checks it. "
+            + "A statement for which it would have to cascade is rejected.");
     }
 
     private void Drop(DropConstraint drop)

@@ -23,9 +23,10 @@ internal sealed class IdentityCounters(DatasetCatalog datasets)
         change with { Columns = [], Properties = new Dictionary<string, string> { [Epoch] = $"{Guid.NewGuid():n}" } };
 
     /// <summary>Draws consecutive numbers, above all that were drawn and all that the column has. Returns the one before them.</summary>
-    /// <exception cref="StorageException">The column's values are not known, or leave no room.</exception>
+    /// <exception cref="StorageException">The column's values are not known or leave no room, or it shares its sequence.</exception>
     public async Task<long> DrawAsync(DatasetSnapshot table, DatasetColumn column, long count, CancellationToken ct)
     {
+        await new SharedSequences(datasets).EnsureMayDrawAsync(table.Name, column, ct);
         var identity = $"{table.Metadata!.CreatedTime}/{table.Metadata.Configuration.GetValueOrDefault(Epoch)}/{column.Default}";
         var path = $"{table.Name}/{Folder}/{HexDigest.Of(identity, 16)}.json";
         var max = (await Concurrent.SelectAsync(table.Files, file => MaxAsync(table, file, column, ct), ct)).DefaultIfEmpty().Max();

@@ -36,7 +36,7 @@ internal sealed record CheckConstraint(string Name, IReadOnlyList<string> Column
     public override string ToSql() => $"CHECK ({Condition})";
 }
 
-/// <summary>FOREIGN KEY. It is only recorded: no write checks it, or runs its actions.</summary>
+/// <summary>FOREIGN KEY. No write checks it, and <see cref="ReferentialActions"/> rejects what would run its actions.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Columns">Its columns.</param>
 /// <param name="References">The other table, its columns and the actions, as SQL.</param>

@@ -237,6 +237,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
                 Source = DeltaSchema.Source(c) is { } sql ? new ColumnSource(c.StoredName, sql) : null,
                 Default = ColumnDefinition.DefaultOf(c),
                 Comment = ColumnDefinition.CommentOf(c),
+                PostgresType = ColumnDefinition.PostgresTypeOf(c),
             })],
             partitions,
             [.. files.Select(f => new SnapshotFile(DatasetListing.ObjectOf(table.Dataset, f),
