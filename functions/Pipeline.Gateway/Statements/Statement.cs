@@ -48,9 +48,10 @@ internal sealed class Statement
     {
         if (values.Count != _types.Length || (formats.Count > 1 && formats.Count != values.Count))
             throw PgException.Protocol($"The statement has {_types.Length} parameters, but got {values.Count} values.");
-        // Text needs no type, as a string takes that of its place.
-        if (values.Where((value, i) => value is not null && _types[i] == 0 && Portal.IsBinaryAt(formats, i)).Any())
-            await InferAsync(session, ct);
+        // Text needs no type, as a string takes that of its place. But DuckDB's dialect would apply the offset of a local time.
+        var needTypes = values.Where((value, i) => value is not null && _types[i] == 0
+            && (Portal.IsBinaryAt(formats, i) || (!session.Settings.IsPostgres && Literals.HasOffset(value))));
+        if (needTypes.Any()) await InferAsync(session, ct);
         var encoding = session.Settings.Style.Encoding;
         return With([.. values.Select((value, i) => Literals.Of(_types[i], value, Portal.IsBinaryAt(formats, i), encoding))]);
     }

@@ -15,6 +15,7 @@ internal static partial class Literals
     public const int UnknownOid = 705;
 
     private const int MaxPrecision = 38;
+    private const int MaxTimeLength = 64;
 
     public static string Of(int oid, byte[]? value, bool isBinary, ClientEncoding? encoding = null)
     {
@@ -31,8 +32,13 @@ internal static partial class Literals
         { Name: "numeric" } => Numeric(text),
         { Name: "bytea" } => $"from_hex('{HexOf(text)}')",
         { DuckDb: "VARCHAR" } => SqlText.Literal(text),
+        // Drivers add their zone's offset to a local time, and rely on PostgreSQL to ignore it.
+        { Name: "timestamp" } => Cast(WithDuckDbEra(Offset().Replace(text, "")), type.DuckDb),
         _ => Cast(type.Category == 'D' ? WithDuckDbEra(text) : text, type.DuckDb),
     };
+
+    /// <summary>Whether a parameter's text may be a time with an offset, whose value depends on its type.</summary>
+    public static bool HasOffset(byte[] text) => text.Length <= MaxTimeLength && Offset().IsMatch(Encoding.Latin1.GetString(text));
 
     /// <summary>The digits of a <c>bytea</c>.</summary>
     public static string HexOf(string text) => Hex().IsMatch(text) ? text[2..] : throw Invalid(PgType.Bytea, "Use the hex format");
@@ -174,6 +180,9 @@ internal static partial class Literals
 
     [GeneratedRegex(@"\A((?>[0-9-]+))(.*) BC\z")]
     private static partial Regex BeforeChrist();
+
+    [GeneratedRegex(@"(?<=:[0-9]{2}:[0-9]{2}(?:\.[0-9]{0,9})?)[+-][0-9]{2}(?::?[0-9]{2}){0,2}(?=(?: BC)?\z)")]
+    private static partial Regex Offset();
 
     [GeneratedRegex(@"\A([+-]?)(?=\.?[0-9])([0-9]{0,200})(?:\.([0-9]{0,200}))?(?:[eE]([+-]?[0-9]{1,3}))?\z")]
     private static partial Regex Number();
