@@ -133,8 +133,9 @@ public static class GridOrchestrator
         if (counts.Failed > 0 && state.Shape.NeedsAllUnits)
         {
             var advice = FormattableString.Invariant(
-                $"Their rows are missing. Fix the cause, or to accept a result without them, set maxFailedUnits to {counts.Failed} or more.");
-            throw progress.Fail(new JobError(DescribeFailures(state, counts), "compute", state.Failures.Count > 0 ? state.Failures[0] : null, advice));
+                $"Fix the cause, or to accept a result without their rows, set maxFailedUnits to {counts.Failed} or more.");
+            var list = state.Failures.Count > 0 ? state.Failures[0] : null;
+            throw progress.Fail(new JobError(DescribeFailures(state, counts), "compute", list, advice));
         }
         await CloseAsync(context, state);
         var output = new JobOutput(

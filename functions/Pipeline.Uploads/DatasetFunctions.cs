@@ -290,7 +290,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         return waiting.Any(one => !one.Note.IsCopy || !options.Ignores(one.File.Path));
     }
 
-    private async Task<IActionResult> CompleteIfEmptyAsync(string name, string? upload, bool replace, UploadTerms terms, CancellationToken ct)
+    private async Task<IActionResult> CompleteIfEmptyAsync(
+        string name, string? upload, bool replace, UploadTerms terms, CancellationToken ct)
     {
         if (upload is null || replace)
             throw new SpecException("", "'ifEmpty' needs 'upload', and cannot be combined with 'replace'.", ProblemTypes.InvalidRequest);

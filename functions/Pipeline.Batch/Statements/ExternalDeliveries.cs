@@ -46,7 +46,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
 
     /// <summary>Whether a file has the content that was loaded under its name.</summary>
     public async Task<bool> IsUnchangedAsync(ObjectInfo file, CancellationToken ct) => MayBeUnchanged(file)
-        && ContentMatcher.Classify(new Delivery(file, await HashAsync(file, ct)) { Name = NameOf(file) }, RecordOf(file)) == DeliveryKind.Same;
+        && ContentMatcher.Classify(new Delivery(file, await HashAsync(file, ct)) { Name = NameOf(file) }, RecordOf(file))
+            == DeliveryKind.Same;
 
     /// <summary>Records a new version of a loaded file that is not loaded itself.</summary>
     public async Task RecordVersionAsync(ObjectInfo file, bool isUndecided, CancellationToken ct)
@@ -142,7 +143,8 @@ internal sealed class ExternalDeliveries(DatasetCatalog datasets, DeltaSnapshot 
         foreach (var file in similar)
         {
             // Files without rows may well be equal.
-            if (originals.Add(NewRecord(file, rows: 1).With(_hashes[file])) is { } original && (await ReadAsync(file, schema, ct)).Footer.Rows > 0)
+            if (originals.Add(NewRecord(file, rows: 1).With(_hashes[file])) is { } original
+                && (await ReadAsync(file, schema, ct)).Footer.Rows > 0)
                 SkipCopy(file, original, bad);
         }
     }

@@ -44,7 +44,8 @@ internal static class TaskRecords
     /// <param name="ledger">Its records after the commit.</param>
     /// <param name="loaded">The records of the tasks, each with its name in the ledger, which a pseudonymised table conceals.</param>
     /// <exception cref="IncompatibleColumnsException">One is a duplicate, and the table rejects those.</exception>
-    public static void RejectDuplicates(DeltaSnapshot table, List<FileRecord> ledger, IEnumerable<(FileRecord File, FileRecord Stored)> loaded)
+    public static void RejectDuplicates(
+        DeltaSnapshot table, List<FileRecord> ledger, IEnumerable<(FileRecord File, FileRecord Stored)> loaded)
     {
         if (LoadOptions.Of(table).Duplicates != LoadPolicy.Reject) return;
         var duplicates = ledger.Where(file => file.Find(FileDefectKind.Duplicate) is not null).Select(file => file.Name).ToHashSet();

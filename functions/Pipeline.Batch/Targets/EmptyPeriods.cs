@@ -17,17 +17,19 @@ internal static partial class EmptyPeriods
         FindCoveredAsync(plan, ReadRecord.Of(table).Where(record => record.IsOfEmptyPeriod()), ct);
 
     /// <summary>Rejects a run without rows if a report by period still has the partition of an earlier run for that period.</summary>
-    /// <exception cref="SpecException">It has. The run has no row that could tell whether the partition is the one that it means.</exception>
+    /// <exception cref="SpecException">It has. Without a row, the run cannot name a partition to replace.</exception>
     public static async Task EnsureLeavesNoRowsAsync(BatchPlan plan, DeltaSnapshot table, CancellationToken ct)
     {
         if (table.Metadata.PartitionColumns is not [var column] || plan.Reads?.Any(read => read.Period is not null) != true) return;
         var partitions = table.Files.Values.ToLookup(file => ReadRecord.KeyOf(file.PartitionValues));
         var earlier = ReadRecord.Of(table).Where(record =>
-            record is { ReplacesAll: false, Partitions: [var key] } && partitions.Contains(key) && record.Reads.Any(read => read.Period is not null));
+            record is { ReplacesAll: false, Partitions: [var key] } && partitions.Contains(key)
+            && record.Reads.Any(read => read.Period is not null));
         if (await FindCoveredAsync(plan, earlier, ct) is not [var only]) return;
         var value = partitions[only.Partitions[0]].First().PartitionValues.GetValueOrDefault(column);
         var condition = $"{SqlText.Name(column)} {(value is null ? "IS NULL" : $"= {SqlText.Literal(value)}")}";
-        throw new SpecException("/output/mode", $"The query has no rows for a period of which '{table.Dataset}' has those of an earlier run. "
+        throw new SpecException("/output/mode",
+            $"The query has no rows for a period of which '{table.Dataset}' has those of an earlier run. "
             + $"If they no longer count, run DELETE FROM {SqlText.Name(table.Dataset)} WHERE {condition}, and then the job again.");
     }
 

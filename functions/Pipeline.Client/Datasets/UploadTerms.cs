@@ -26,8 +26,8 @@ internal sealed record UploadTerms
     public bool IsCopy { get; init; }
 
     /// <summary>The <see cref="Folder"/> of a local folder. It is a hash, because a path may name a person.</summary>
-    public static string IdOf(string folder) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)))), 0, 8);
+    public static string IdOf(string folder) => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)))), 0, 8);
 
     /// <summary>The query parameters that say it.</summary>
     public IEnumerable<string> ToQuery() => new[]

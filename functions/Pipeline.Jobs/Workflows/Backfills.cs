@@ -80,7 +80,8 @@ internal sealed partial class Backfills(JobService jobs)
     }
 
     // The job of a scheduled run has the schedule's name and the time, by which a backfill names its step.
-    private static async Task EnsureWereNotScheduledAsync(DurableTaskClient client, string schedule, HashSet<string> runs, CancellationToken ct)
+    private static async Task EnsureWereNotScheduledAsync(
+        DurableTaskClient client, string schedule, HashSet<string> runs, CancellationToken ct)
     {
         if (runs.Count == 0) return;
         var (first, last) = (runs.Min(StringComparer.Ordinal)!, runs.Max(StringComparer.Ordinal)!);

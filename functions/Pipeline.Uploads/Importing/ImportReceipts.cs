@@ -78,7 +78,8 @@ public sealed class ImportReceipts(IObjectStore store)
         ExpectAsync(file, new WaitingFile(options, isHeld), cancellationToken);
 
     /// <summary>Stores the note of a file that is about to come with an upload.</summary>
-    internal Task ExpectAsync(string file, WaitingFile note, CancellationToken ct) => WriteAsync(Waiting, file, note, WriteCondition.None, ct);
+    internal Task ExpectAsync(string file, WaitingFile note, CancellationToken ct) =>
+        WriteAsync(Waiting, file, note, WriteCondition.None, ct);
 
     /// <summary>Notes a file that has come.</summary>
     /// <param name="file">Its path in the container.</param>

@@ -30,7 +30,7 @@ internal sealed class TableOptions
         new("--aliases") { Description = "Other names for columns, e.g. --aliases 'Betrag AS amount'", HelpName = "LIST" },
         new("--currency") { Description = "Currency signs that numbers may have, separated by commas", HelpName = "SIGN" },
         new("--negatives") { Description = "How negative numbers are written: minus, or brackets for (7.50) too", HelpName = "STYLE" },
-        new("--quoting") { Description = "How values are quoted, if it cannot be detected: on, off, doubled or backslash", HelpName = "MODE" },
+        new("--quoting") { Description = "Quoting, if it cannot be detected: on, off, doubled or backslash", HelpName = "MODE" },
         new("--trailer") { Description = "First values of the lines below the table; * matches any characters", HelpName = "TEXT" },
     ];
 

@@ -44,8 +44,9 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         };
         if (local.Files.Any(file => file.IsLog))
         {
-            upload = !Appends ? upload with { Id = null, HasLog = true, Terms = UploadTerms.None } : throw new CliException(CliFault.InvalidInput(
-                $"{local.Source} is a Delta table, whose log decides its rows.", "Upload it as another dataset, and INSERT its rows."));
+            upload = !Appends ? upload with { Id = null, HasLog = true, Terms = UploadTerms.None }
+                : throw new CliException(CliFault.InvalidInput(
+                    $"{local.Source} is a Delta table, whose log decides its rows.", "Upload it as another dataset, and INSERT its rows."));
         }
 
         return UploadAsync(local, upload, context, (progress, hints) => CloseAsync(upload, progress, hints, context.Interrupted));

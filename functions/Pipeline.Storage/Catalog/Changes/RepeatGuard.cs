@@ -1,6 +1,6 @@
 namespace Pipeline.Storage;
 
-/// <summary>Follows the commits since an incremental reader's last run, and rejects new rows that stand for rows that it has read.</summary>
+/// <summary>Follows the commits since an incremental reader's last run, and rejects rows that replace those it has read.</summary>
 /// <param name="table">The table's latest version.</param>
 /// <param name="unread">The files that were added since that run, by their ids. The caller updates them after each check.</param>
 internal sealed class RepeatGuard(DeltaSnapshot table, IReadOnlyDictionary<string, DeltaAdd> unread)

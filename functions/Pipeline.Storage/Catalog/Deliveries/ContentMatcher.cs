@@ -20,11 +20,13 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         if (!KeysOf(file.Name, loaded.Hash, loaded.TextHash).Intersect(KeysOf(file.Name, file.Hash, file.Findings.TextHash)).Any())
             return file.Source is null || file.Source == loaded.Source ? DeliveryKind.Correction : DeliveryKind.Conflict;
         // An upload may bring other options, under which the same bytes are other rows.
-        return file.Terms is null || (file.Reading is { } reading && reading == loaded.Reading) ? DeliveryKind.Same : DeliveryKind.Correction;
+        return file.Terms is null || (file.Reading is { } reading && reading == loaded.Reading)
+            ? DeliveryKind.Same : DeliveryKind.Correction;
     }
 
     /// <summary>Decides what a file is to a table, by the table's ledger.</summary>
-    public static DeliveryKind Classify(DeltaSnapshot table, Delivery file) => Classify(file, FileRecords.Of(table).GetValueOrDefault(file.Name));
+    public static DeliveryKind Classify(DeltaSnapshot table, Delivery file) =>
+        Classify(file, FileRecords.Of(table).GetValueOrDefault(file.Name));
 
     /// <summary>The archived files under whose former names some deliveries have other content, and so correct them.</summary>
     public static List<FileRecord> FindCorrected(DeltaSnapshot table, IEnumerable<Delivery> files)

@@ -161,8 +161,8 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         if (gained.Count > 0 && lacked.Count > 0 && policy is null)
         {
             var asItIs = terms is { IsCopy: true } ? "To combine different columns, query each file, and use UNION ALL BY NAME."
-                : $"To load it as it is, {remedy}"
-                    + (table is null && !Copies.ContainsKey(record.Name) ? " For that, create the table first: upload the other files." : "");
+                : $"To load it as it is, {remedy}" + (table is null && !Copies.ContainsKey(record.Name)
+                    ? " For that, create the table first: upload the other files." : "");
             throw Rejected(record, $"seems to have a renamed or missing header: it lacks {ReadReport.Names(lacked)} "
                 + $"and has {ReadReport.Names(gained)}.{(terms is { IsCopy: true } ? "" : aliases)} Correct the header. {asItIs}");
         }

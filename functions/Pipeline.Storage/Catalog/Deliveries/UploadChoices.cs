@@ -31,7 +31,8 @@ internal static class UploadChoices
     /// <param name="takesSchema">Whether the table takes its columns from them. Otherwise it keeps the options that it has.</param>
     public static Dictionary<string, string> ToProperties(DeltaSnapshot? table, IEnumerable<Delivery> files, bool takesSchema)
     {
-        var all = files.Where(file => file.Terms is { IsCopy: false }).Select(file => file.Findings.Chosen).OfType<IReadOnlyDictionary<string, string>>();
+        var all = files.Where(file => file.Terms is { IsCopy: false }).Select(file => file.Findings.Chosen)
+            .OfType<IReadOnlyDictionary<string, string>>();
         var stored = LoadOptions.Of(table).Values;
         return all.SelectMany(chosen => chosen).Distinct().GroupBy(option => option.Key, option => option.Value)
             .Where(values => values.Count() == 1 && LoadOptions.IsValid(values.Key, values.First()))
@@ -54,7 +55,8 @@ internal static class UploadChoices
         return spelling.ToParameters().Select(option => option switch
         {
             ("dateOrder", var order) => ("date_order", order.ToLowerInvariant()),
-            ("decimal" or "keep", var word) => (option.Name, word.Replace("EmptyRows", "empty-rows", StringComparison.Ordinal).ToLowerInvariant()),
+            ("decimal" or "keep", var word) =>
+                (option.Name, word.Replace("EmptyRows", "empty-rows", StringComparison.Ordinal).ToLowerInvariant()),
             ("separator", "\t") => ("separator", "tab"),
             _ => option,
         }).ToDictionary();

@@ -48,7 +48,8 @@ internal sealed class TableCommit
     public IEnumerable<DeltaAdd> Written => _actions.Select(action => action.Add).OfType<DeltaAdd>();
 
     /// <summary>The files that leave the table although its rows stay, as in a compaction.</summary>
-    public IEnumerable<DeltaRemove> Vacated => _actions.Select(action => action.Remove).OfType<DeltaRemove>().Where(file => !file.DataChange);
+    public IEnumerable<DeltaRemove> Vacated =>
+        _actions.Select(action => action.Remove).OfType<DeltaRemove>().Where(file => !file.DataChange);
 
     /// <summary>For messages and for <see cref="DeltaOperations"/>; empty if the writer has named none.</summary>
     public string Operation => _info?.Operation ?? "";

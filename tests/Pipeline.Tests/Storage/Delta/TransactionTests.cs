@@ -203,7 +203,8 @@ public sealed class TransactionTests : IDisposable
         // The inserted rows may stand for the deleted ones.
         await Assert.ThrowsAsync<UntrackedRowsException>(() => ReadAsync(mayRepeat: false));
 
-        Task<IReadOnlyList<DeltaAdd>> ReadAsync(bool mayRepeat) => AddedRows.SinceAsync(bed.Store, bed.Listing.Log, table, 0, mayRepeat, default);
+        Task<IReadOnlyList<DeltaAdd>> ReadAsync(bool mayRepeat) =>
+            AddedRows.SinceAsync(bed.Store, bed.Listing.Log, table, 0, mayRepeat, default);
 
         async Task RewriteAllAsync(TableCommitter tables, string job)
         {

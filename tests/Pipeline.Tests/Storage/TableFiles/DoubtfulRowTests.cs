@@ -37,7 +37,8 @@ public sealed class DoubtfulRowTests : IDisposable
     {
         var rows = string.Concat(Enumerable.Repeat("north,shop,1\n", 100_000));
 
-        var error = await Assert.ThrowsAsync<DamagedFileException>(() => ReadAsync("a.csv", $"r,s,n\n{rows}north Total,,100000\n{rows}", ""));
+        var error = await Assert.ThrowsAsync<DamagedFileException>(
+            () => ReadAsync("a.csv", $"r,s,n\n{rows}north Total,,100000\n{rows}", ""));
 
         Assert.Contains("Line 100002 is a subtotal", error.Message, StringComparison.Ordinal);
     }

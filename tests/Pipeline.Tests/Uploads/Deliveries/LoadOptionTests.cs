@@ -47,7 +47,7 @@ public sealed class LoadOptionTests(SharedCluster shared) : IClassFixture<Shared
     [Theory]
     [InlineData("cut", "shop,amount\n2,20\n3", "truncated")]
     [InlineData("twice", "shop,amount\n1,10\n", "same content")]
-    public async Task Upload_ThatIsCutOrADuplicateAndOnlyWarns_ShowsInTheHealthUntilItIsCorrected(string table, string content, string words)
+    public async Task Upload_OfATableThatOnlyWarns_ShowsInTheHealthUntilItIsCorrected(string table, string content, string words)
     {
         var folder = Folder(table);
         await _session.RunAsync($"create table {table} (shop int, amount int) with (missing_columns = 'warn', duplicates = 'warn')");

@@ -272,7 +272,8 @@ public sealed class ReportPeriodTests(SharedCluster shared) : IClassFixture<Shar
     private async Task ReportAsync(string table, string day, string filter = OfMonth) =>
         Assert.Equal(new Reply.Done(), await TryReportAsync(table, day, filter));
 
-    private Task<Reply> TryReportAsync(string table, string day, string filter = OfMonth) => _session.SendAsync(HttpMethod.Post, "jobs", $$"""
+    private Task<Reply> TryReportAsync(string table, string day, string filter = OfMonth) =>
+        _session.SendAsync(HttpMethod.Post, "jobs", $$"""
         { "kind": "batch", "name": "report", "parameters": { "day": "{{day}}" },
           "query": ["select last_day(day) as month_end, sum(amount) as total from {{table}}",
                     "where {{filter}} group by all"],

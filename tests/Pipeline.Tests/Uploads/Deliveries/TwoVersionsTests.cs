@@ -48,7 +48,8 @@ public sealed class TwoVersionsTests(SharedCluster shared) : IClassFixture<Share
         await folder.LoadAsync();
 
         Assert.StartsWith("35 Rows may be missing", await TotalAsync("resent"), StringComparison.Ordinal);
-        Assert.Contains("two versions of one file", Assert.Single((await folder.DescribeAsync()).Unloaded!).Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "two versions of one file", Assert.Single((await folder.DescribeAsync()).Unloaded!).Reason, StringComparison.Ordinal);
     }
 
     [Fact]

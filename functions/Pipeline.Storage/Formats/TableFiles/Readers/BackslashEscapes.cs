@@ -30,7 +30,8 @@ internal static partial class BackslashEscapes
 
     /// <summary>Finds the convention that the whole file follows. RFC 4180 wins if it fits: <c>"C:\dir\"</c> is a path.</summary>
     /// <exception cref="FormatException">The file may be of Spark's, and the conventions give it different values.</exception>
-    public static QuoteEscape Detect(string file, Encoding encoding, ReadContext context, ReadOnlySpan<char> separators, CancellationToken ct)
+    public static QuoteEscape Detect(
+        string file, Encoding encoding, ReadContext context, ReadOnlySpan<char> separators, CancellationToken ct)
     {
         if (context.Options.HasQuotes == false) return QuoteEscape.Doubled;
         if (context.Options.HasEscapes is { } hasEscapes) return hasEscapes ? QuoteEscape.Backslash : QuoteEscape.Doubled;

@@ -242,7 +242,8 @@ internal static class PlainText
                 while (Row(block[used..], separator, ends, forms, read == 0) is var row && row != 0)
                 {
                     if (offset - block.Length + used >= length) return (rows, offset - block.Length + used);
-                    if (row < 0 || IsDoubtful(block.Slice(used, row), layout.Dialect, isWholeFile: length == long.MaxValue)) return (null, 0);
+                    if (row < 0 || IsDoubtful(block.Slice(used, row), layout.Dialect, isWholeFile: length == long.MaxValue))
+                        return (null, 0);
                     used += row;
                     rows++;
                 }

@@ -1,7 +1,7 @@
 namespace Pipeline.Storage;
 
 /// <summary>Rejects the labelled totals and subtotals of a report, whose amounts would be counted twice.</summary>
-/// <remarks>A row with a label such as "Total" is held back, and counts only once it is clear that it is not the sum of those above.</remarks>
+/// <remarks>A row with a label such as "Total" is held back, and counts once it proves not to be the sum of those above.</remarks>
 /// <param name="dialect">How the file is written.</param>
 /// <param name="columns">What the rows above have. They take the cells of a row that is released.</param>
 internal sealed class TotalRows(TextDialect dialect, List<TextColumn> columns)
