@@ -12,13 +12,14 @@ internal sealed class CellSelection
     /// <param name="columns">The columns, which start with the dimensions.</param>
     /// <param name="read">The columns that the query reads.</param>
     /// <param name="tiles">The cells.</param>
-    /// <exception cref="NetCdfException">The files have a column in types that do not go together, or a file is too large.</exception>
+    /// <exception cref="NetCdfException">The files have a column in types or units that differ, or a file is too large.</exception>
     public CellSelection(List<string> dimensions, List<CollectionColumn> columns, List<CollectionColumn> read, List<AlignedTile> tiles)
     {
         (Dimensions, _all) = (dimensions, columns);
         _files = tiles.SelectMany(tile => tile.Parts).Select(source => source.Part.File).Distinct().ToDictionary(file => file.Location);
         Columns = columns.ConvertAll(column => column.Cell with { Kind = KindOf(column) });
         Tiles = tiles.ConvertAll(TileOf);
+        if (!read.Exists(column => column.Cell.Origin == ColumnOrigin.File)) read.ForEach(EnsureOneUnit);
         Warnings = [.. read.SelectMany(WarningsOf).OfType<string>().Distinct()];
     }
 
@@ -101,15 +102,17 @@ internal sealed class CellSelection
         if (holders.Exists(one => one.Variable.Dimensions.Any(name => one.File.Axes[name].IsTime))
             && Tiles.Any(tile => tile.Sources.Count(source => paths.Contains(source.File)) > 1))
             yield return $"Several of the joined files have '{column.Spelling}'. It is read from the first, and not compared.";
-        var kind = KindOf(column);
-        if (kind == ValueKind.CalendarText)
+        if (KindOf(column) == ValueKind.CalendarText)
             yield return $"Read '{column.Spelling}' as strings: its calendar has dates that timestamps lack.";
-        if (!kind.IsTime() && holders.Where(one => one.Variable.Units is not null)
-            .DistinctBy(one => one.Variable.Units).ToList() is [var a, var b, ..])
-        {
-            yield return $"'{column.Spelling}' has the units '{a.Variable.Units}' in '{a.File.Name}', but '{b.Variable.Units}' in "
-                + $"'{b.File.Name}'. Its values are not converted.";
-        }
+    }
+
+    // Values are not converted, so only a query that tells the files apart can use them.
+    private void EnsureOneUnit(CollectionColumn column)
+    {
+        var holders = HoldersOf(column).Where(one => one.Variable is { Units: not null, Role: VariableRole.Data });
+        if (KindOf(column).IsTime() || holders.DistinctBy(one => one.Variable.Units).ToList() is not [var a, var b, ..]) return;
+        throw new NetCdfException($"'{column.Spelling}' has the units '{a.Variable.Units}' in '{a.File.Name}', but '{b.Variable.Units}' in "
+            + $"'{b.File.Name}'. Choose the files of one unit with a glob, or tell them apart by the column 'file'.");
     }
 
     private Tile TileOf(AlignedTile tile)

@@ -19,6 +19,8 @@ public sealed class NetCdfFolderTests : IDisposable
         ("select sum(pr)::int, (select sum(tas)::int from 'lake:grids') from 'lake:grids'", "[4,4]"),
         ("select count(pr), count(distinct file) from 'lake:twice'", "[8,2]"),
         ("select count(tas), count(distinct file) from 'lake:rates'", "[124,2]"),
+        ("select count(tas), count(distinct file) from 'lake:units'", "[8,2]"),
+        ("describe 'lake:units'", "[\"time\","),
         ("select count(ok), (select count(y) from 'lake:floats') from 'lake:floats'", "[3,3]"),
         ("select sum(height)::int from 'lake:sites'", "[13]"),
         ("select sum(mask)::int from 'lake:masked'", "[2]"),
@@ -59,6 +61,7 @@ public sealed class NetCdfFolderTests : IDisposable
         ("select sum(pr) from 'lake:twice'", "'pr_2050.nc' and 'pr_2051.nc' overlap along 'time'"),
         ("select avg(tas) from 'lake:rates'", "'day.nc' and 'month.nc' cover one period at different frequencies"),
         ("select sum(pr * tas) from 'lake:unpaired'", "'pr_b.nc' has no file of 'tas' to go with it"),
+        ("select avg(tas) from 'lake:units'", "'tas' has the units 'K' in 'a.nc', but 'degC' in 'b.nc'"),
         ("select max(time) from 'lake:late'", "Cannot decode 'time'"),
         ("select sum(Precip) from 'lake:cases'", "may be the variable 'precip' or 'PRECIP'"),
     ];

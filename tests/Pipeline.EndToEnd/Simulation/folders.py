@@ -105,6 +105,8 @@ def awkward(folder: Path) -> None:
     files = {
         "grids/pr": grid("pr", [0, 1]),
         "grids/tas": grid("tas", [0, 1], (1.5, 2.5)),
+        "units/a": grid("tas", [0, 1]),
+        "units/b": grid("tas", [2, 3]).pipe(lambda cells: cells.assign(tas=cells.tas.assign_attrs(units="degC"))),
         "noon/pr": grid("pr", [0, 1]),
         "noon/tas": grid("tas", [0.5, 1.5]),
         "twice/pr_2050": grid("pr", [0, 1]),
