@@ -1,5 +1,3 @@
-using Pipeline.Storage;
-
 namespace Pipeline.Embedded.Cli.Uploads;
 
 /// <summary>
