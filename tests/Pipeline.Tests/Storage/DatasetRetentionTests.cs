@@ -42,6 +42,21 @@ public sealed class DatasetRetentionTests : IDisposable
     }
 
     [Fact]
+    public async Task Sweep_OfAPartitionedTable_LeavesEachRecentRowInItsPartition()
+    {
+        foreach (var shop in (int[])[1, 2])
+        {
+            Directory.CreateDirectory(Path.Combine(_bed.Folder.Path, $"shop={shop}"));
+            await AddAsync($"shop={shop}/a", $"select 0 as id, DATE '2015-01-01' as day union all select {shop}0, DATE '2026-05-30'");
+        }
+
+        await _retention.SetAsync("d", new RowRetention("day", TimeSpan.FromDays(30)), default);
+
+        Assert.Equal(2, await _retention.SweepAsync("d", default));
+        Assert.Equal(["11", "22"], (await _bed.RowsAsync("d", "id + shop")).Order());
+    }
+
+    [Fact]
     public async Task Set_ColumnWithoutTimes_IsRefusedAndSaysWhatToName()
     {
         await AddAsync("a", "select 1 as id, DATE '2026-01-01' as day");
