@@ -142,14 +142,24 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var readsOnlyCommitted = batch is { Score: null, Output: null, Sink: null } && transaction is null or { IsNew: true };
         var versions = readsOnlyCommitted ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
         var isDownload = form.Format is not null && request.IsDownload() && !IsDescribe(request);
-        var admission = use with { OnAuditing = write => audited = write, Versions = versions, IsDownload = isDownload };
-        if (await policy.EnsureAsync(admission, cancellationToken))
-            DataFlow.Enter(use with { IsConfidential = true });
-        if (await AfterAuditAsync(TryAnswerAsync(), audited) is not { } answer) return await SubmitAsync();
+        QueryAnswer? answer = null;
+        var flow = DataFlow.Current;
+        // An earlier version is denied only when it is opened, so the record waits for that.
+        await (use.TravelsInTime ? AuditScope.RunAsync(() => AdmitAndAnswerAsync(null)) : AdmitAndAnswerAsync(write => audited = write));
+        DataFlow.Enter(flow);
+        if (answer is null) return await SubmitAsync();
         QueryTrace.Current?.Rows = answer.RowCount;
         QueryTrace.Current?.IsCached = answer.IsCached;
         if (answer.IsCached) request.HttpContext.Response.Headers[CacheHeader] = "hit";
         return answer.ToResult(request.HttpContext.Response);
+
+        async Task AdmitAndAnswerAsync(Action<Task>? onAuditing)
+        {
+            var admission = use with { OnAuditing = onAuditing, Versions = versions, IsDownload = isDownload };
+            if (await policy.EnsureAsync(admission, cancellationToken))
+                DataFlow.Enter(flow = DataFlow.Of(use with { IsConfidential = true }));
+            answer = await AfterAuditAsync(TryAnswerAsync(), audited);
+        }
 
         async Task<QueryAnswer?> TryAnswerAsync()
         {

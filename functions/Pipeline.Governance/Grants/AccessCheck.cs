@@ -179,11 +179,15 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
     {
         Nesting.EnsureStack();
         await graph.PrefetchAsync(root);
-        foreach (var node in (await WalkAsync(NeededSourcesOf(root), NeededSourcesOf)).Prepend(root))
+        var nodes = (await WalkAsync(NeededSourcesOf(root), NeededSourcesOf)).Prepend(root).ToList();
+        // An earlier version of a copy has its sources' earlier rows, which later grants on those do not cover.
+        var earliest = nodes.Select(node => node.Succession).OfType<Succession>().MinBy(succession => succession.At);
+        foreach (var node in nodes)
         {
             if (UsesOwnersRights(node) && !await MayOwnerReadAsync(node)) return node;
-            if (ReferenceEquals(node, root) || PrivilegeOn(node) > Privilege.None) continue;
-            if ((await WalkAsync(Unopened(root), Unopened)).Exists(reached => ReferenceEquals(reached, node))) return node;
+            var asRead = node.TableId is null ? node : node with { Succession = node.Succession ?? earliest };
+            if (ReferenceEquals(node, root) || PrivilegeOn(asRead) > Privilege.None) continue;
+            if ((await WalkAsync(Unopened(root), Unopened)).Exists(reached => ReferenceEquals(reached, node))) return asRead;
 
             IEnumerable<SourceRef> Unopened(AccessNode derived) => Opens(derived, node) ? [] : NeededSourcesOf(derived);
         }

@@ -80,13 +80,32 @@ public sealed class DerivedAccessTests(TeamApp app) : IClassFixture<TeamApp>
     public async Task View_OfAnEarlierVersion_IsListedAndAnnouncedByThatVersionsSources()
     {
         await CreateClosedAsync("archivist", "ledger");
+        await SqlAsync("archivist", "grant select on ledger to analyst");
         await SqlAsync("archivist", "create table draft as from ledger; create or replace table draft as select 0 as id, 0 as pay");
         await SqlAsync("archivist", "create view first_draft as from draft at (version => 0)");
 
+        await ReadAsync("analyst", "from first_draft");
+        Assert.Contains("first_draft", await app.SendAsync("analyst", "GET privileges", OK));
+
+        var told = await SqlAsync("archivist", "revoke select on ledger from analyst");
+        Assert.Contains("user:analyst can no longer read 'first_draft'", told);
+        Assert.DoesNotContain("first_draft", await SqlAsync("archivist", "grant select on ledger to analyst"));
         await DeniedAsync("analyst", "first_draft");
         Assert.DoesNotContain("first_draft", await app.SendAsync("analyst", "GET privileges", OK));
-        Assert.Contains("user:analyst can now read 'first_draft'", await SqlAsync("archivist", "grant select on ledger to analyst"));
-        await ReadAsync("analyst", "from first_draft");
+    }
+
+    [Fact]
+    public async Task Download_OfAVersionBeforeTheGrant_IsRecordedOnlyAsDenied()
+    {
+        await CreateClosedAsync("historian", "past");
+        await SqlAsync("historian", "update past set pay = 0; grant select on past to analyst");
+
+        var records = await app.RecordsOfAsync(
+            () => app.SendAsync("analyst", "POST query?format=csv", Forbidden, "from past at (version => 0)"));
+
+        var record = Assert.Single(records);
+        Assert.Equal(("export", false, "access/grant"), (record.What, record.Allowed, record.Rule));
+        Assert.Equal(["datasets/past"], record.Reads);
     }
 
     [Fact]

@@ -45,6 +45,20 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
     }
 
     [Fact]
+    public async Task Grantee_OfASource_ReadsNoEarlierVersionOfItsView()
+    {
+        await _owner.RunAsync("create table pins as select 4711 pin", "revoke all on pins from public");
+        await _owner.RunAsync("create materialized view pin_copy as from pins");
+        var before = await _owner.RunJobAsync("from pin_copy");
+        await _owner.RunAsync("update pins set pin = 0", "refresh materialized view pin_copy", "grant select on pins to analyst");
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0", await shared.Analyst.RunAsync("from pin_copy"));
+        AssertIsDenied(await shared.Analyst.TryAsync("from pin_copy at (version => 0)"));
+        AssertIsDenied(await shared.Analyst.SendAsync(HttpMethod.Get, $"jobs/{before.Id}/result"));
+    }
+
+    [Fact]
     public async Task Table_ThatMovesToAGrantedSchema_OpensNoEarlierVersion()
     {
         await _owner.RunAsync(
