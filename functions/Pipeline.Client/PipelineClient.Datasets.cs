@@ -117,8 +117,6 @@ public partial class PipelineClient
     {
         // Version 1.0 of the app knows only 'wait'.
         var own = new[] { upload.Replaces ? "wait=1" : null, sha256 is null ? null : $"sha256={sha256}" }.OfType<string>();
-        if (upload.Appends)
-            own = own.Append("append=1");
         if (upload.HasLog)
             own = own.Append("log=1");
         if (upload.Overwrites is { } etag)

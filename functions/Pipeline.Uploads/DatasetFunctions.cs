@@ -188,7 +188,6 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Query("sha256", "The checksum of a file whose parts have been uploaded; the request then has no body.")]
     [Query("upload", UploadId.Description + " The file is added when that upload is completed.")]
     [Query("replace", "1: the upload will replace the dataset, so a text file is read only with its declared types.", 0, 1, 0)]
-    [Query("append", "1: keeps the rows of an earlier file with this path; the file gets the upload's id into its name.", 0, 1, 0)]
     [Query("log", "1: the file is of a Delta table whose log is uploaded next. It keeps its name, and only that log adds it.", 0, 1, 0)]
     [Query("overwrite", "For a raw file: 409 if it exists with other content, unless it has this ETag. Pass 'none' to overwrite nothing.")]
     [Query("wait",

@@ -37,15 +37,16 @@ internal sealed class FileReceiver(
         await using var whole = await parts.OpenAsync(dataset, Sha256!, cancellationToken);
         try
         {
-            if (!canImport || !TableFile.Is(_path))
+            var path = await DatasetWriter.FreePathAsync(writer.Catalog.Relations, dataset, _path, _options, cancellationToken);
+            if (!canImport || !TableFile.Is(path))
             {
                 return await DescribeAsync(
-                    options => writer.WriteLargeAsync(dataset, _path, whole, options, cancellationToken), cancellationToken);
+                    options => writer.WriteLargeAsync(dataset, path, whole, options, cancellationToken), cancellationToken);
             }
 
             var note = new WaitingFile(_options.Text, _options.IsHeld) { Terms = _options.Terms };
-            await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, _path), note, cancellationToken);
-            return await DescribeAsync(_ => writer.KeepAsync(dataset, _path, whole, cancellationToken), cancellationToken);
+            await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, path), note, cancellationToken);
+            return await DescribeAsync(_ => writer.KeepAsync(dataset, path, whole, cancellationToken), cancellationToken);
         }
         catch (InvalidDataException e)
         {
@@ -70,8 +71,7 @@ internal sealed class FileReceiver(
             throw new SpecException("", "'append' needs an 'upload' id, and excludes 'replace'.", ProblemTypes.InvalidRequest);
         if (DatasetFolders.IsFileByName(path) || path.Split('/').Contains(DeltaPath.Log))
             throw new SpecException("", $"Cannot append '{path}', which is found by its name.", ProblemTypes.InvalidRequest);
-        var extension = path.IndexOf('.', path.LastIndexOf('/') + 1);
-        return path.Insert(extension < 0 ? path.Length : extension, $"-{id}");
+        return DatasetUploads.WithId(path, id);
     }
 
     private async Task<UploadedFile> DescribeAsync(Func<UploadOptions, Task<ObjectInfo>> write, CancellationToken cancellationToken)

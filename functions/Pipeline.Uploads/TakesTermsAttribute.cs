@@ -11,6 +11,7 @@ internal sealed class TakesTermsAttribute : Attribute, IQueryParameters
     public IReadOnlyList<QueryAttribute> Parameters { get; } =
     [
         new("folder", "Identifies where the files come from: 409 if the dataset has other content under one's path from elsewhere."),
+        new("append", "1: keeps the rows of an earlier file with this path; the file gets the upload's id into its name.", 0, 1, 0),
         new("overwriteRows", "1: the files replace the rows of earlier files with their paths, whatever their folder or content.", 0, 1, 0),
         new("allowDuplicates", "1: a file is added although another has its content.", 0, 1, 0),
         new("copy", "1: the dataset is a query's copy of the files. It takes all of them, and stores none of their options.", 0, 1, 0),
@@ -19,7 +20,9 @@ internal sealed class TakesTermsAttribute : Attribute, IQueryParameters
     /// <exception cref="SpecException">A parameter is wrong.</exception>
     public static UploadTerms Read(IQueryCollection query) => new()
     {
-        Folder = query["folder"].ToString() is { Length: > 0 } folder ? ContentHash.Of(folder) : null,
+        Folder = query["folder"].ToString() is { Length: > 0 } folder ? folder : null,
+        Appends = Responses.Number(query, "append", 0, 1) == 1,
+        Upload = UploadId.Read(query),
         OverwritesRows = Responses.Number(query, "overwriteRows", 0, 1) == 1,
         AllowsDuplicates = Responses.Number(query, "allowDuplicates", 0, 1) == 1,
         IsCopy = Responses.Number(query, "copy", 0, 1) == 1,

@@ -159,8 +159,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
             ChangedFiles.Skip => $"{cause} They were not loaded again.",
             ChangedFiles.Append => $"{cause} They were loaded again, and no earlier rows were removed.",
             _ when canList => $"{cause} They were not loaded again. information_schema.files says what to do.",
-            _ => throw new StorageException($"{cause} Nothing was loaded. Run the statement once with ON CHANGE SKIP to leave them out, "
-                + "or with ON CHANGE APPEND to add all their rows."),
+            _ => throw new StorageException($"{cause} Nothing was loaded. To leave them out, run the statement once with ON CHANGE SKIP. "
+                + "To load them, delete their earlier rows, and then run it with ON CHANGE APPEND."),
         };
     }
 

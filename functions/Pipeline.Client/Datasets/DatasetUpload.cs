@@ -36,5 +36,6 @@ internal sealed record DatasetUpload(string Dataset, TextOptions Text, bool Repl
 
     /// <summary>The query parameters that name the upload.</summary>
     public IEnumerable<string> ToQuery() =>
-        new[] { Id is null ? null : $"upload={Id}", Replaces ? "replace=1" : null }.OfType<string>().Concat(Terms.ToQuery());
+        new[] { Id is null ? null : $"upload={Id}", Replaces ? "replace=1" : null, Appends ? "append=1" : null }.OfType<string>()
+            .Concat(Terms.ToQuery());
 }

@@ -25,9 +25,20 @@ internal sealed record UploadTerms
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsCopy { get; init; }
 
+    /// <summary>Whether the files are added beside earlier ones with their names. Only the app sets this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Appends { get; init; }
+
+    /// <summary>The id of the upload, which a file may have in its stored name. Only the app sets this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Upload { get; init; }
+
     /// <summary>The <see cref="Folder"/> of a local folder. It is a hash, because a path may name a person.</summary>
-    public static string IdOf(string folder) => Convert.ToHexStringLower(
-        SHA256.HashData(Encoding.UTF8.GetBytes(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)))), 0, 8);
+    public static string IdOf(string folder) => IdBelow("", Path.GetFullPath(folder).Replace(Path.DirectorySeparatorChar, '/'));
+
+    /// <summary>The id of a path in a folder. It is the same from whichever folder above it the path is written.</summary>
+    public static string IdBelow(string folder, string path) => path.Split('/', StringSplitOptions.RemoveEmptyEntries).Aggregate(
+        folder, (id, name) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}/{name}")), 0, 8));
 
     /// <summary>The query parameters that say it.</summary>
     public IEnumerable<string> ToQuery() => new[]

@@ -59,6 +59,7 @@ public sealed class DatasetWriter(
         var target = TargetOf(dataset, path);
         var relations = catalog.Relations.ForStatement();
         await relations.PrefetchAsync([], [dataset], ct);
+        target = TargetOf(dataset, await FreePathAsync(relations, dataset, path, options, ct));
         var hidden = await HiddenAsync(relations, dataset, target, ct);
         if (DeltaPath.IsOfLog(target)) return await WriteLogAsync(dataset, target, content, ct);
         var format = formats?.FirstOrDefault(known => path.EndsWith(known.Extension, StringComparison.OrdinalIgnoreCase));
@@ -325,6 +326,18 @@ public sealed class DatasetWriter(
             ? throw new InvalidObjectNameException($"Cannot partition dataset '{dataset}' by a pseudonymised column: "
                 + $"the folder '{partition}=…' would expose its values. Store the column in the files.")
             : columns;
+    }
+
+    /// <summary>The path of an uploaded file, with the upload's id if the file may correct one of another name than its own.</summary>
+    internal static async Task<string> FreePathAsync(
+        RelationCatalog relations, string dataset, string path, UploadOptions options, CancellationToken ct)
+    {
+        if (options is not { Id: { } id, Replaces: false, Terms: { Folder: not null, Appends: false } }) return path;
+        var table = (await relations.FindAsync(dataset, ct)).Table;
+        var name = Delivery.NameOf($"{dataset}/{path}");
+        var source = Delivery.SourceOf(options.Terms, name, UploadChoices.PartOf(options.Text));
+        return FileRecords.Of(table).ContainsKey(name) && FileRecords.BySource(table!)[source].Any(other => other.Name != name)
+            ? DatasetUploads.WithId(path, id) : path;
     }
 
     /// <summary>Where a file of a dataset lies.</summary>

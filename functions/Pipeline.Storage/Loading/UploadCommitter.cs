@@ -71,15 +71,15 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         var described = files.Select(file => DeltaFiles.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
             .ToList();
         var uploads = Terms is null ? Imports : await UploadFindings.ReadAllAsync(catalog, [.. files.Where(IsUpload)], ct, Terms);
-        HashSet<string> unchanged = [];
+        var known = KnownUploads.None;
         DeltaSnapshot? before = null;
         var rowsRemoved = 0L;
         TableChange? last = null;
         var after = await tables.CommitAsync(dataset, async table => last = await ChangeAsync(table), ct, replacesAll: replace, Resolved);
         var warnings = before is null or { AwaitsColumns: true } || after is null ? [] : SchemaChanges(before, after);
         if (after is not null) warnings.AddRange(DescribeDuplicates(after, uploads));
-        if (unchanged.Count > 0) warnings.Add(KnownUploads.Describe(unchanged));
-        var rowsAdded = files.Where(file => !unchanged.Contains(Delivery.NameOf(file.Object.Path))).Sum(file => file.Footer.Rows);
+        warnings.AddRange(known.Warnings);
+        var rowsAdded = files.Where(file => !known.Unchanged.Contains(Delivery.NameOf(file.Object.Path))).Sum(file => file.Footer.Rows);
         return new UploadCommit(columns, new UploadSummary(rowsAdded, rowsRemoved, warnings), after)
         {
             HasAdded = last is { Added.Count: > 0 },
@@ -91,7 +91,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         {
             before = null;
             rowsRemoved = 0;
-            unchanged = [];
+            known = KnownUploads.None;
             // Another attempt, or the end of the quiet period, may have committed some of them.
             var isCommitted = described.ToLookup(file => UnloggedFiles.IsKnown(table, file));
             var added = isCommitted[false].ToList();
@@ -102,7 +102,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             // A file under its own name is a copied one, which has overwritten whatever was there.
             var sent = added.Where(file => DatasetUploads.HasSuffix(file.Path)).Select(UploadOrigin.NameOf).Concat(emptyFiles ?? []);
             if (table is not null && !replace)
-                unchanged = await KnownUploads.FindAsync(store, table, uploads.Values.IntersectBy(sent, file => file.Name), ct);
+                known = await KnownUploads.FindAsync(store, table, uploads.Values.IntersectBy(sent, file => file.Name), ct);
             List<DeltaAdd> discarded =
             [
                 .. (superseded ?? []).Select(file => DeltaFiles.Describe(dataset, file)).Where(file => !UnloggedFiles.IsKnown(table, file)),
@@ -127,6 +127,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
 
             var committed = isCommitted[true].Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
             var names = added.Select(UploadOrigin.NameOf).OfType<string>().Concat(emptyFiles ?? []).Concat(Overwrite.Names).ToHashSet();
+            names.UnionWith(known.Corrected);
             if (!replace) names.UnionWith(FindCorrected(table, Copies.Values.Concat(uploads.Values).IntersectBy(names, one => one.Name)));
             var (removed, rest) = replace
                 ? ([.. table.Files.Values.Where(file => !committed.Contains(UploadOrigin.NameOf(file) ?? ""))], [])
@@ -173,7 +174,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             };
             return await RetypeAsync(table, change, rest.Count > 0 ? [] : removed, files, ct);
 
-            bool IsUnchanged(DeltaAdd file) => unchanged.Contains(UploadOrigin.NameOf(file) ?? "");
+            bool IsUnchanged(DeltaAdd file) => known.Unchanged.Contains(UploadOrigin.NameOf(file) ?? "");
 
             // The files of a job are no deliveries.
             TableChange WithRecords(TableChange write, bool takesSchema, IEnumerable<string>? replaced)

@@ -13,12 +13,14 @@ public sealed class UploadReportTests
         var appended = await app.TryAsync("upload", app.Write("export.csv", "day,amount\n2,20\n"), "sales", "--append");
         Assert.Equal(3, (await app.TryAsync("upload", "export.csv", "sales", "--append")).ExitCode);
         await app.RunAsync("upload", "export.csv", "sales", "--append", "--allow-duplicates");
-        var replaced = await app.TryAsync("upload", app.Write("export.csv", "day,amount\n3,30\n"), "sales");
+        var undecided = await app.TryAsync("upload", app.Write("export.csv", "day,amount\n3,30\n"), "sales");
+        var replaced = await app.TryAsync("upload", "export.csv", "sales", "--overwrite");
 
         Assert.Contains("Added 1 row and removed 0.", appended.Error, StringComparison.Ordinal);
-        Assert.Contains("Added 1 row and removed 2 that earlier files", replaced.Error, StringComparison.Ordinal);
+        Assert.Contains("has rows of 'export-", undecided.Error, StringComparison.Ordinal);
+        Assert.Contains("Added 1 row and removed 1 that earlier files", replaced.Error, StringComparison.Ordinal);
         var rows = await app.TryAsync("query", "select string_agg(amount, ' ' order by amount) as amounts from sales", "-o", "csv");
-        Assert.Contains("20 20 30", rows.Out, StringComparison.Ordinal);
+        Assert.Contains("10 11 20 30", rows.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -47,6 +49,29 @@ public sealed class UploadReportTests
 
         async Task<string> SumAsync(string table) =>
             (await app.TryAsync("query", $"select sum(amount) from {table}", "-o", "csv", "--no-header")).Out.Trim();
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Correction_ReplacesTheFileFromItsPath_WhateverNameThatWasStoredUnder()
+    {
+        await using var app = new AppFolder();
+        foreach (var month in (string[])["jan", "feb", "mar"]) Directory.CreateDirectory(app[$"year/{month}"]);
+        await app.RunAsync("upload", app.Write("year/jan/w.csv", "n\n1\n"), "appended");
+        await app.RunAsync("upload", app.Write("year/feb/w.csv", "n\n20\n"), "appended", "--append");
+        await app.RunAsync("upload", "year", "whole");
+
+        await app.RunAsync("upload", app.Write("year/feb/w.csv", "n\n21\n"), "appended", "--overwrite");
+        await app.RunAsync("upload", "year/feb/w.csv", "whole");
+        await app.RunAsync("upload", app.Write("year/jan/w.csv", "n\n2\n"), "whole");
+        await app.RunAsync("upload", "year", "whole");
+        var unclear = await app.TryAsync("upload", app.Write("year/mar/w.csv", "n\n300\n"), "appended", "--overwrite");
+
+        Assert.Contains("several files with this name", unclear.Error, StringComparison.Ordinal);
+        Assert.Equal(["1 21", "2 21"], [await RowsAsync("appended"), await RowsAsync("whole")]);
+
+        async Task<string> RowsAsync(string table) =>
+            (await app.TryAsync("query", $"select string_agg(n, ' ' order by n) from {table}", "-o", "csv", "--no-header")).Out.Trim();
     }
 
     [Fact]

@@ -22,15 +22,16 @@ internal static class AddedRows
         IObjectStore store, DeltaLog log, DeltaSnapshot table, long version, bool mayRepeat, CancellationToken ct)
     {
         var files = new Dictionary<string, DeltaAdd>(StringComparer.Ordinal);
-        var guard = mayRepeat ? null : new RepeatGuard(table, files);
+        var guard = mayRepeat ? null : new RepeatGuard(table, version, files);
+        var endedIn = FileRecords.History(table).ToLookup(past => past.Version);
         for (var next = version + 1; next <= table.Version; next++)
         {
             var commit = await log.CommitAtAsync(table, next, ct)
                 ?? throw new UntrackedRowsException($"version {next} is older than its retention period");
-            Apply(files, commit, next, guard);
+            Apply(files, commit, next, [.. endedIn[next]], guard);
         }
 
-        guard?.CheckDeliveries(version);
+        guard?.CheckDeliveries();
         foreach (var file in files.Values.Where(file => !table.Files.ContainsKey(file.Key)))
         {
             if (await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct) is null)
@@ -40,7 +41,8 @@ internal static class AddedRows
         return [.. files.Values];
     }
 
-    private static void Apply(Dictionary<string, DeltaAdd> files, TableCommit commit, long version, RepeatGuard? guard)
+    private static void Apply(
+        Dictionary<string, DeltaAdd> files, TableCommit commit, long version, List<PastRecord> ended, RepeatGuard? guard)
     {
         var (operation, added) = (commit.Operation, commit.Added.ToList());
         var (isDelete, replacesAll) = (DeltaOperations.IsDelete(operation), DeltaOperations.ReplacesTable(operation));
@@ -54,15 +56,16 @@ internal static class AddedRows
         var isRestated = replacesAll || added.Exists(RewriteMarks.IsRestatement);
         if (guard is not null && isRestated && added.Count > 0 && !removed.IsSubsetOf(files.Keys))
             throw new UntrackedRowsException($"version {version} ({operation}) replaced rows that were read, perhaps by the same rows");
-        guard?.Check(commit, version);
+        guard?.Check(commit, version, ended);
 
         // Another engine's DELETE may not say which file has become which. The rows then count as they were added.
         string? Source(DeltaAdd file) => RewriteMarks.SourceOf(file)
             ?? (removed.Contains(RewriteMarks.IdOf(file.Path)) && isDelete ? RewriteMarks.IdOf(file.Path) : null);
         if (isDelete && added.Exists(file => Source(file) is null)) return;
         var fresh = added.FindAll(file => Source(file) is not { } source || files.ContainsKey(source));
-        // An upload replaces an earlier one of the same name, also if a compaction has merged that since.
+        // An upload replaces an earlier one, also if a compaction has merged that since.
         var names = removed.Count == 0 ? [] : fresh.Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
+        if (names.Count > 0) names.UnionWith(ended.Select(past => past.File.Name));
         if (names.Count > 0)
             removed.UnionWith(files.Where(file => names.Contains(UploadOrigin.NameOf(file.Value) ?? "")).Select(f => f.Key));
         // A restatement replaces whole partitions, with the rows of files that a compaction has merged.

@@ -17,11 +17,22 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
     {
         if (loaded?.IsSkipped() != false) return DeliveryKind.New;
         if (file.Terms is { OverwritesRows: true }) return DeliveryKind.Correction;
-        if (!KeysOf(file.Name, loaded.Hash, loaded.TextHash).Intersect(KeysOf(file.Name, file.Hash, file.Findings.TextHash)).Any())
-            return file.Source is null || file.Source == loaded.Source ? DeliveryKind.Correction : DeliveryKind.Conflict;
+        var correctsIt = file.Source is null || (file.Source == loaded.Source && !loaded.IsAppended);
+        if (!HasContentOf(file, loaded)) return correctsIt ? DeliveryKind.Correction : DeliveryKind.Conflict;
+
         // An upload may bring other options, under which the same bytes are other rows.
         return file.Terms is null || (file.Reading is { } reading && reading == loaded.Reading)
             ? DeliveryKind.Same : DeliveryKind.Correction;
+    }
+
+    /// <summary>Decides what an upload is to the files that came from its path, or else to those with its name.</summary>
+    /// <returns>That, and the file that it repeats or would replace; null if there is none, or several are equally likely.</returns>
+    public static (DeliveryKind Kind, FileRecord? Target) Classify(Delivery file, List<FileRecord> candidates)
+    {
+        if (candidates.Count <= 1) return (Classify(file, candidates.FirstOrDefault()), candidates.FirstOrDefault());
+        if (candidates.Find(loaded => HasContentOf(file, loaded)) is { } same) return (Classify(file, same), same);
+        if (!candidates.TrueForAll(loaded => loaded.Source == file.Source)) return (DeliveryKind.Conflict, null);
+        return (file.Terms is { OverwritesRows: true } ? DeliveryKind.Correction : DeliveryKind.Conflict, candidates.MaxBy(one => one.At));
     }
 
     /// <summary>Decides what a file is to a table, by the table's ledger.</summary>
@@ -119,6 +130,9 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
 
         static bool Archives(Delivery file, FileRecord old) => old.AllNames().Any(name => ArchiveNames.IsArchiveOf(file.Name, name));
     }
+
+    private static bool HasContentOf(Delivery file, FileRecord loaded) =>
+        KeysOf(file.Name, loaded.Hash, loaded.TextHash).Intersect(KeysOf(file.Name, file.Hash, file.Findings.TextHash)).Any();
 
     private static ILookup<string, FileRecord> ByFormerName(IEnumerable<FileRecord> files) =>
         files.SelectMany(file => file.FormerNames ?? [], (file, name) => (file, name)).ToLookup(one => one.name, one => one.file);

@@ -37,17 +37,18 @@ internal sealed record Delivery(ObjectInfo File, FileFindings Findings)
     public bool IsParquet => DatasetFolders.IsDataFile(File.Path);
 
     /// <inheritdoc cref="FileRecord.Source"/>
-    public string? Source => Terms?.Folder is { } folder ? HexDigest.Of($"{folder} {Findings.Part}", DigestLength) : null;
+    public string? Source => SourceOf(Terms, Name, Findings.Part);
 
     /// <inheritdoc cref="FileRecord.Reading"/>
     public string? Reading => Terms is null || IsKnownByFooter ? null : HexDigest.Of(
         string.Join('\n', (Findings.Layout ?? []).Select(choice => $"{choice}").Distinct().Order().Append(Findings.Options)), DigestLength);
 
     public static string NameOf(string path) => DatasetUploads.ShownName(DatasetFolders.DataName(path))[(path.IndexOf('/') + 1)..];
+
+    /// <summary>The <see cref="Source"/> of a file with a name, of which a <see cref="FileFindings.Part"/> is read.</summary>
+    public static string? SourceOf(UploadTerms? terms, string name, string? part) => terms is { Folder: { } folder, Upload: { } upload }
+        ? UploadTerms.IdBelow(folder, $"{DatasetUploads.WithoutId(name, upload)}/{part}") : null;
 }
 
 /// <summary>An upload has a <see cref="DeliveryKind.Conflict"/>.</summary>
-internal sealed class DeliveryConflictException(string dataset, IReadOnlyList<string> names) : StorageException(
-    $"Dataset '{dataset}' has rows of {FileNames.Some(names)} with other content, which may have come from another folder or sheet. "
-    + "Nothing was changed. To keep those rows and add the new ones, use --append. To replace them, use --overwrite "
-    + "(over HTTP: append=1 or overwriteRows=1).");
+internal sealed class DeliveryConflictException(string message) : StorageException(message);

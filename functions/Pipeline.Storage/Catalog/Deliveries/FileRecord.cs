@@ -116,8 +116,11 @@ internal sealed record FileRecord(string Name, long Rows, DateTimeOffset At)
     /// <summary>The size of a file behind a connection, by which COPY INTO picks the files to compare with it; otherwise 0.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>A hash of the folder that it was uploaded from, and of its sheet; null if those are not known.</summary>
+    /// <summary>A hash of the path that it was uploaded from, and of its sheet; null if those are not known.</summary>
     public string? Source { get; init; }
+
+    /// <summary>Whether it was appended, so that the next file from its <see cref="Source"/> may be a further one too.</summary>
+    public bool IsAppended { get; init; }
 
     /// <summary>A hash of how an upload was read; null if equal <see cref="Hash"/>es and options do not prove equal rows.</summary>
     public string? Reading { get; init; }

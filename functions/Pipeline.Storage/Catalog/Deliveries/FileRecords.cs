@@ -16,12 +16,17 @@ internal static class FileRecords
     public const int MaxPastRecords = 10_000;
 
     private static readonly ConditionalWeakTable<DeltaSnapshot, Dictionary<string, FileRecord>> s_byName = [];
+    private static readonly ConditionalWeakTable<DeltaSnapshot, ILookup<string?, FileRecord>> s_bySource = [];
 
     public static bool IsRecord(string appId) => StoredRecords.IsRecord(appId);
 
     /// <summary>The current records by name.</summary>
     public static IReadOnlyDictionary<string, FileRecord> Of(DeltaSnapshot? table) => table is null ? [] :
         s_byName.GetValue(table, _ => StoredRecords.Read(table).OfType<FileRecord>().DistinctBy(NameOf).ToDictionary(NameOf));
+
+    /// <summary>The current records of uploads by their <see cref="FileRecord.Source"/>.</summary>
+    public static ILookup<string?, FileRecord> BySource(DeltaSnapshot table) =>
+        s_bySource.GetValue(table, _ => Of(table).Values.Where(file => file.Source is not null).ToLookup(file => file.Source));
 
     /// <summary>The versions that no longer count.</summary>
     public static IEnumerable<PastRecord> History(DeltaSnapshot? table) => StoredRecords.Read(table).OfType<PastRecord>();

@@ -58,9 +58,10 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         var records = new List<FileRecord>();
         var corrected = (replaced ?? []).Select(FileRecords.Of(earlier).GetValueOrDefault).OfType<FileRecord>()
             .SelectMany(old => old.AllNames(), (old, name) => (old, name)).ToLookup(one => one.name, one => one.old);
+        var lost = corrected.SelectMany(same => same).FirstOrDefault(old => old.IsUntracked);
+        if (lost is not null && files.Count > 0) throw CannotReplace(lost);
         foreach (var parts in files.GroupBy(file => Delivery.NameOf(file.Object.Path)))
         {
-            if (FileRecords.Of(earlier).GetValueOrDefault(parts.Key) is { IsUntracked: true } lost) throw CannotReplace(lost);
             var record = Describe(new FileRecord(parts.Key, parts.Sum(file => file.Footer.Rows), now), parts.First(), files[0]);
             foreach (var old in corrected[record.Name]) CheckLayout(record, old);
             if (record is not { Hash: null, Defects: null }) records.Add(record);
@@ -90,6 +91,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
         var described = record.With(findings, CheckColumns(record, file, first, delivery.Terms)) with
         {
             Source = delivery.Source,
+            IsAppended = delivery.Terms is { Appends: true },
             Reading = delivery.Reading,
             MayRepeat = delivery.Terms is { AllowsDuplicates: true },
         };

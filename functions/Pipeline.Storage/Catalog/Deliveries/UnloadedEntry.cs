@@ -68,7 +68,8 @@ internal sealed record UnloadedEntry(string Path, string ETag, UnloadedCause Cau
         UnloadedCause.Rejected when IsDeleted => (
             "It is corrupt or does not fit the table, and was deleted because the dataset is pseudonymised.",
             "Run 'preview' on your copy, correct it and copy it again."),
-        UnloadedCause.Rejected => ("It is corrupt or does not fit the table.", "Copy a corrected file over it, or delete it."),
+        UnloadedCause.Rejected =>
+            ("It is corrupt, repeats another file or does not fit the table.", "Copy a corrected file over it, or delete it."),
         UnloadedCause.Waiting => ("It has arrived, and is about to be loaded.", "Wait, or end the delivery with a _SUCCESS marker."),
         UnloadedCause.Missing =>
             ("It is a data file of the table, and was deleted from its folder.", ObjectNotFoundException.MissingFileRemedy),

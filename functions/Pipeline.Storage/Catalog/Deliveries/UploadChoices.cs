@@ -18,12 +18,16 @@ internal static class UploadChoices
             Options = string.Join('&', beyondLayout) is { Length: > 0 } options ? ContentHash.Of(options) : null,
             Chosen = ChosenIn(own) is { Count: > 0 } chosen ? chosen : null,
         };
-        if ((own.Sheet?.ToUpperInvariant() ?? own.Variable) is not { } part) return found;
+        if (PartOf(own) is not { } part) return found;
 
         // The sheets of one workbook are no copies of each other.
         var hash = found.Hash is null || ContentHash.IsKeyed(found.Hash) ? found.Hash : ContentHash.Of(found.Hash + part);
-        return found with { Part = ContentHash.Of(part), Hash = hash, Members = null };
+        return found with { Part = part, Hash = hash, Members = null };
     }
+
+    /// <inheritdoc cref="FileFindings.Part"/>
+    public static string? PartOf(TextOptions own) =>
+        (own.Sheet?.ToUpperInvariant() ?? own.Variable) is { } part ? ContentHash.Of(part) : null;
 
     /// <summary>The table properties that the first files of a table set.</summary>
     /// <param name="table">The version before them; null for none.</param>

@@ -22,6 +22,17 @@ internal static partial class DatasetUploads
     /// <summary>The name of a file that any completion, or the quiet period, commits.</summary>
     public static string PendingName(string path) => WithSuffix(path, $"upload-{NewId()}");
 
+    /// <summary>The path under which a file is added beside another with its name: it has its upload's id before the extension.</summary>
+    public static string WithId(string path, string upload)
+    {
+        var extension = path.IndexOf('.', path.LastIndexOf('/') + 1);
+        return path.Insert(extension < 0 ? path.Length : extension, $"-{upload}");
+    }
+
+    /// <summary>Such a path without the id of any upload, or only without that of one.</summary>
+    public static string WithoutId(string path, string? upload = null) =>
+        AddedId().Replace(path, id => upload is null || id.ValueSpan[1..].SequenceEqual(upload) ? "" : id.Value);
+
     /// <summary>The name of a converted copy of a file.</summary>
     public static string RewrittenName(string path, string hash) => WithSuffix(ShownName(path), $"rewrite~{hash}");
 
@@ -61,6 +72,9 @@ internal static partial class DatasetUploads
 
     private static string WithSuffix(string path, string suffix) =>
         $"{(path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) ? path[..^DatasetFolders.Extension.Length] : path)}.{suffix}{DatasetFolders.Extension}";
+
+    [GeneratedRegex(@"-[0-9a-f]{12}(?=(?:\.[^/]*)?$)")]
+    private static partial Regex AddedId();
 
     [GeneratedRegex("/(?:part-[^/]*|[0-9]+-|duckdb_)?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}[^/]*$", RegexOptions.IgnoreCase)]
     private static partial Regex OtherWriter();

@@ -1,3 +1,4 @@
+using Pipeline.Storage;
 using Pipeline.Tests.InProcess;
 
 namespace Pipeline.Tests.Uploads.Deliveries;
@@ -60,6 +61,10 @@ public sealed class DeliveryHistoryTests(ITestOutputHelper output)
     // No two files have an id in common, unless one is a copy.
     private sealed record Sent(string Name, string Folder, int[] Ids)
     {
+        public bool IsAppended { get; init; }
+
+        public string StoredName { get; init; } = Name;
+
         public string Text => $"id\n{string.Join('\n', Ids)}\n";
     }
 
@@ -88,7 +93,8 @@ public sealed class DeliveryHistoryTests(ITestOutputHelper output)
         {
             if (_files.Count == 0) await ApplyNewAsync();
             var file = _files[random.Next(_files.Count)];
-            var (copy, other) = (file with { Name = $"copy{_uploads}.csv" }, new Sent(file.Name, $"{file.Folder}2", [_ids++, _ids++]));
+            var copy = new Sent($"copy{_uploads}.csv", "home", file.Ids);
+            var other = new Sent(file.Name, $"folder{_uploads}", [_ids++, _ids++]);
             switch (step)
             {
                 case Step.NewFile:
@@ -107,14 +113,18 @@ public sealed class DeliveryHistoryTests(ITestOutputHelper output)
                     await CopyBlobAsync(copy);
                     break;
                 case Step.Correction:
-                    await ReplaceAsync(file, other with { Folder = file.Folder }, "");
+                    other = other with { Folder = file.Folder };
+                    if (file.IsAppended) Assert.Contains(file.StoredName, Rejection(await UploadAsync(other)), StringComparison.Ordinal);
+                    await ReplaceAsync(file, other, file.IsAppended ? "overwriteRows=1" : "");
                     break;
                 case Step.OtherFolder:
                     Assert.Contains("--overwrite", Rejection(await UploadAsync(other)), StringComparison.Ordinal);
                     break;
                 case Step.OtherFolderAppended:
-                    await AddAsync(other, "append=1");
-                    _files[^1] = other with { Name = other.Name.Replace(".csv", $"-{_uploads:x12}.csv", StringComparison.Ordinal) };
+                    await AddAsync(other with { IsAppended = true }, "append=1");
+                    break;
+                case Step.OtherFolderOverwriting when _files.Count(one => one.Name == file.Name) > 1:
+                    Assert.Contains("several files", Rejection(await UploadAsync(other, "overwriteRows=1")), StringComparison.Ordinal);
                     break;
                 case Step.OtherFolderOverwriting:
                     await ReplaceAsync(file, other, "overwriteRows=1");
@@ -123,7 +133,7 @@ public sealed class DeliveryHistoryTests(ITestOutputHelper output)
                     await _owner.RunAsync("optimize sales");
                     break;
                 case Step.DeleteFile:
-                    await _folder.DeleteFileAsync(file.Name);
+                    await _folder.DeleteFileAsync(file.StoredName);
                     _hasDeleted |= _files.Remove(file);
                     break;
                 default:
@@ -183,7 +193,9 @@ public sealed class DeliveryHistoryTests(ITestOutputHelper output)
         private async Task AddAsync(Sent file, string choice)
         {
             Assert.IsType<Reply.Done>(await UploadAsync(file, choice));
-            _files.Add(file);
+            var names = (await _folder.StatesAsync()).Split(' ').Select(state => state.Split(':')[0]);
+            var withId = DatasetUploads.WithId(file.Name, $"{_uploads:x12}");
+            _files.Add(names.Contains(withId) ? file with { StoredName = withId } : file);
         }
 
         private async Task ReplaceAsync(Sent old, Sent file, string choice)

@@ -132,6 +132,23 @@ public sealed class UploadChoiceTests(SharedCluster shared) : IClassFixture<Shar
         Task<Reply> RunAsync() => _session.SendAsync(HttpMethod.Post, "jobs", DeliveryHistoryTests.IncrementalJob("source", "passed"));
     }
 
+    [Fact]
+    public async Task IncrementalJob_AfterCopyIntoHasLoadedACorrection_IsRejected()
+    {
+        const string Load = "copy into copied_in from 'lake:corrected'";
+        var file = Path.Combine(Directory.CreateDirectory(Path.Combine(shared.Cluster.Lake, "corrected")).FullName, "a.csv");
+        var job = DeliveryHistoryTests.IncrementalJob("copied_in", "copied_out");
+        await File.WriteAllTextAsync(file, "n\n1\n2\n");
+        await _session.RunAsync("create table copied_in (n int)", Load);
+        Assert.IsType<Reply.Done>(await _session.SendAsync(HttpMethod.Post, "jobs", job));
+
+        await File.WriteAllTextAsync(file, "n\n1\n30\n");
+        await _session.RunAsync("delete from copied_in where n < 3", $"{Load} on change append");
+
+        var answer = await _session.SendAsync(HttpMethod.Post, "jobs", job);
+        Assert.Contains("replaced rows that were read", $"{answer}", StringComparison.Ordinal);
+    }
+
     private Task<Reply> UploadAsync(string table, string name, string text, string options = "") =>
         UploadAsync(table, name, Encoding.UTF8.GetBytes(text), options);
 

@@ -15,7 +15,8 @@ const SAME_NAME = { "": "stop, if its content differs", append: "keep its rows, 
 
 // Where the app names options of the command line, the form has controls.
 const withControls = message => message
-  .replace(/To keep those rows and add the new ones, use --append\..*/, "Choose above what happens to those rows.")
+  .replace(/To keep those rows and add the new ones, use --append\.( To replace them.*)?/, "Choose above what happens to those rows.")
+  .replace(", and use --overwrite", ", and choose to replace its rows")
   .replace(/Delete it\. To count its rows again, use --allow-duplicates.*/, "To count its rows again, allow duplicates above.");
 
 // A folder that is dropped is read to its leaves; its own name is the dataset's, so it is left out of the paths.
