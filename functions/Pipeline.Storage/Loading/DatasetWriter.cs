@@ -274,10 +274,11 @@ public sealed class DatasetWriter(
     // The log is read after the write: a plain folder may have become a table meanwhile, without this file.
     private async Task AutoCommitAsync(string dataset, ObjectInfo file, UploadOptions options, CancellationToken ct)
     {
-        if (!options.AwaitsLog && DatasetFolders.IsDataFile(file.Path)
-            && (await catalog.Relations.FindAsync(dataset, ct)).Table?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true
-            && await Completer.CommitAsync(dataset, file, options.Terms, ct) is { } summary)
-            options.OnAdded?.Invoke(summary);
+        if (options.AwaitsLog || !DatasetFolders.IsDataFile(file.Path)) return;
+        var relations = catalog.Relations.ForStatement();
+        if ((await relations.FindAsync(dataset, ct)).Table?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) != true) return;
+        var summary = await Completer.CommitAsync(relations, dataset, file, options.Terms, ct);
+        options.OnAdded?.Invoke(summary);
     }
 
     /// <summary>Keeps a file as it came, for whoever makes rows of it later.</summary>

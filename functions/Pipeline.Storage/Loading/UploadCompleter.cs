@@ -44,10 +44,11 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
         return committer.CommitAsync(dataset, latest, replace, ct, [.. files.Except(latest)]);
     }
 
-    /// <summary>Commits one file at once.</summary>
+    /// <summary>Commits one file at once, to a table that the caller has just resolved.</summary>
     /// <exception cref="StorageException">It is rejected, and has been removed.</exception>
-    public async Task<UploadSummary> CommitAsync(string dataset, ObjectInfo file, UploadTerms terms, CancellationToken ct) =>
-        (await CommitAsync(dataset, [file], replace: false, ifEmpty: false, terms, ct)).Summary;
+    public async Task<UploadSummary> CommitAsync(
+        RelationCatalog resolved, string dataset, ObjectInfo file, UploadTerms terms, CancellationToken ct) =>
+        (await CommitAsync(dataset, [file], replace: false, ifEmpty: false, terms, ct, resolved)).Summary;
 
     /// <summary>Deletes the files of an upload that was not completed.</summary>
     public async Task AbortAsync(string dataset, string upload, CancellationToken ct)
@@ -95,11 +96,12 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
     }
 
     private async Task<UploadCommit> CommitAsync(
-        string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, bool ifEmpty, UploadTerms terms, CancellationToken ct)
+        string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, bool ifEmpty, UploadTerms terms, CancellationToken ct,
+        RelationCatalog? resolved = null)
     {
         // Errors of the dataset's own files are no reason to reject new ones.
         if (!replace)
-            await tables.FindAsync(dataset, ct);
+            await (resolved is null ? tables.FindAsync(dataset, ct) : tables.FindAsync(resolved, dataset, ct));
         var hidden = (await pseudonyms.FindAsync(dataset, ct)).Columns;
         var files = waiting.ToList();
         UploadCommit commit;
@@ -108,7 +110,7 @@ internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
                 files[i] = await PseudonymiseAsync(files[i], hidden, ct);
             files = [.. files.DistinctBy(file => file.Path)];
-            var committer = new UploadCommitter(store, catalog, tables) { IfEmpty = ifEmpty, Terms = terms };
+            var committer = new UploadCommitter(store, catalog, tables) { IfEmpty = ifEmpty, Terms = terms, Resolved = resolved };
             commit = await CommitLatestAsync(committer, dataset, files, replace, ct);
         }
         catch (StorageException e) when (IsRejection(e) || e is DatasetNotEmptyException or DeliveryConflictException)

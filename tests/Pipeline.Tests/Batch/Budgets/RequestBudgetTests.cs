@@ -37,7 +37,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
         new("show create table t", 6),
         new("describe t", 4),
         new("explain select * from t", 3),
-        new("PUT datasets/inbox/files/#.csv a,b\n#,x\n", 16, 8),
+        new("PUT datasets/inbox/files/#.csv a,b\n#,x\n", 15, 10),
         new("GET datasets/t", 4),
         new("GET datasets/names/rows", 3),
         new("GET datasets/names/deliveries", 6),
