@@ -255,20 +255,32 @@ public sealed class RunnerJobTests
     }
 
     [Fact]
+    public async Task Task_ThatWaitsForABusyRunner_IsNoObstacle()
+    {
+        await using var app = await RunnerFixture.StartAsync();
+        var client = Embedded.Cli.PipelineClient.Create(app.Url, app.Cluster.OperatorKey);
+        await app.SubmitAsync("exec sleep 1000", """, "each": { "count": 2 }, "cpus": 2""");
+        app.StartRunner(adjust: options => options with { Size = new(2, 1L << 30) });
+
+        var busy = await Poll.UntilAsync(
+            () => client.ListPoolsAsync(default), pools => pools[0] is { Waiting: 1, Runners: [{ Running: 1 }] });
+
+        Assert.Empty(busy[0].Obstacles);
+    }
+
+    [Fact]
     public async Task Jobs_ThatNoRunnerCanTake_AreCountedAndExplained()
     {
         await using var app = await RunnerFixture.StartAsync();
         var client = Embedded.Cli.PipelineClient.Create(app.Url, app.Cluster.OperatorKey);
-        await app.StartRunner(adjust: options => options with { Size = new(2, 1L << 30) }).WaitForLineAsync("waiting for tasks");
         await app.SubmitAsync("exec sleep 1000", """, "each": { "count": 2 }, "cpus": 2""");
-        var busy = await Poll.UntilAsync(
-            () => client.ListPoolsAsync(default), pools => pools[0] is { Waiting: 1, Runners: [{ Running: 1 }] });
-        Assert.Empty(busy[0].Obstacles);
-
         await app.SubmitAsync("true", """, "cpus": 64""");
         var gang = await app.SubmitAsync("true", """, "gang": { "launcher": "mpi", "ranks": 2, "hosts": 2 }""");
+        // A submission moves the app's clock, possibly past the time for which a runner counts as up.
+        app.StartRunner(adjust: options => options with { Size = new(2, 1L << 30) });
 
-        var pool = (await Poll.UntilAsync(() => client.ListPoolsAsync(default), pools => pools[0].Waiting == 3))[0];
+        var pool = (await Poll.UntilAsync(
+            () => client.ListPoolsAsync(default), pools => pools[0] is { Waiting: 3, Runners: [{ Running: 1 }] }))[0];
         Assert.Equal(
             "labels gpu; up: one; 3 tasks waiting. A task needs 64 cores, which no runner has. "
             + "A gang needs 2 runners on Linux with --advertise in one network, and the pool has 0.",
