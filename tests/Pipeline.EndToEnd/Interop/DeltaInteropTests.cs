@@ -165,7 +165,7 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
             case "compact":
                 // Two files that are certain to be merged.
                 foreach (var name in new[] { $"a{first}.csv", $"b{first}.csv" })
-                    await _app.UploadAsync("t", name, Encoding.UTF8.GetBytes($"id,who\n{first},csv\n"));
+                    await _app.UploadAsync("t", name, Encoding.UTF8.GetBytes($"id,who\n{first},{name}\n"));
                 var version = (await _client.CompleteUploadAsync("t")).Dataset!.Version;
                 (await _app.Http.PostAsync("api/datasets/t/compact", null)).EnsureSuccessStatusCode().Dispose();
                 await Poll.UntilAsync(

@@ -69,8 +69,8 @@ public sealed class NetCdfTableTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "flagged", 4_800_000)]
-    [LongData("with (duplicates = 'reject')", "not loaded", 3_200_000)]
+    [InlineData("", "not loaded", 3_200_000)]
+    [LongData("with (duplicates = 'warn')", "flagged", 4_800_000)]
     public async Task CopyInto_OfAMovedFile_CountsItOnce_AndReportsACopy(string options, string stateOfCopy, long rows)
     {
         const string Load = "copy into cells from 'lake:*.nc?variable=t'";
