@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Pipeline.Client;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
@@ -68,7 +69,7 @@ public sealed class GrowingDatasetTests(OneApp one) : IClassFixture<OneApp>
         for (var round = 0; round < 2; round++)
         {
             for (var i = 0; i < 16; i++)
-                await _app.UploadAsync("small", $"{round}-{i}.csv", "id\n1\n"u8.ToArray());
+                await _app.UploadAsync("small", $"{round}-{i}.csv", Encoding.UTF8.GetBytes($"id\n{(16 * round) + i}\n"));
 
             await SendAsync(HttpMethod.Post, "small/compact");
 
