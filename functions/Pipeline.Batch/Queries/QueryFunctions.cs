@@ -118,7 +118,22 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         return [.. (await queries.DescribeAsync(spec, ct)).Select(column => new ColumnSchema(column.Name, column.Type))];
     }
 
+    // A query is admitted with the tables behind its views, so it starts again if a name turns out to be a view only afterwards.
     private async Task<IActionResult> RunSpecAsync(
+        HttpRequest request, DurableTaskClient client, DatasetCatalog catalog, ReadOnlyMemory<byte> json, IReadOnlyList<string> notices,
+        QueryTransaction? transaction, CancellationToken ct)
+    {
+        try
+        {
+            return await AnswerOrSubmitAsync(request, client, catalog, json, notices, transaction, ct);
+        }
+        catch (SpecException) when (catalog.Relations.HasMissedView)
+        {
+            return await AnswerOrSubmitAsync(request, client, catalog.ForOtherStatement(), json, notices, transaction, ct);
+        }
+    }
+
+    private async Task<IActionResult> AnswerOrSubmitAsync(
         HttpRequest request, DurableTaskClient client, DatasetCatalog catalog, ReadOnlyMemory<byte> json, IReadOnlyList<string> notices,
         QueryTransaction? transaction, CancellationToken cancellationToken)
     {

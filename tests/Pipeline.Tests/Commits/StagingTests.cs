@@ -138,6 +138,20 @@ public sealed class StagingTests(SharedCluster shared) : IClassFixture<SharedClu
     }
 
     [Fact]
+    public async Task View_ThatIsCommittedButNotYetWritten_IsRead()
+    {
+        await _one.RunAsync("create table tides as select 4 n", "begin", "create view high_tides as from tides");
+        using var held = _cluster.Storage.Hold(request => request is { IsChange: true, FullPath: "datasets/high_tides/_view.json" });
+
+        var committing = _one.RunAsync("commit");
+        await held.Sent;
+
+        Assert.Equal("4", await _other.RunAsync("from high_tides"));
+        held.Release();
+        await committing;
+    }
+
+    [Fact]
     public async Task Table_ThatItsTransactionCloses_IsClosedWhenItAppears()
     {
         await _cluster.AddUserAsync("clerk", "analyst");

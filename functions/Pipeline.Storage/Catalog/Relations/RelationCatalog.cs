@@ -24,6 +24,9 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     /// <summary>The requests that a commit has deferred.</summary>
     public Task Cleanup { get; private set; } = Task.CompletedTask;
 
+    /// <summary>Whether a statement has opened a view that its probe had missed, as one that was committed but had no file.</summary>
+    public bool HasMissedView { get; private set; }
+
     /// <summary>Finds names in any case, and reserves new ones.</summary>
     public DatasetNames Names => new(store, this);
 
@@ -214,7 +217,11 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
             return StagedViews.Of(mark) is { } staged ? new StoredDefinition(name, staged) : new MissingRelation(name);
         // A view that is being dropped has a log that says so, and exists until its file is gone.
         if ((probe.HasLog || probe.ViewFile is not null) && await ViewFiles.FindAsync(store, name, ct) is { } view)
+        {
+            if (probe.ViewFile is null) statement.HasMissedView = true;
             return new StoredDefinition(name, view);
+        }
+
         // A transaction may just have put a table in the place of a view.
         if ((probe.HasLog || probe.ViewFile is not null) && await log.FindAsync(name, ct) is { } table) return Relation.Of(table);
         return state is NameState.Unused && probe.HasObjects ? new PlainFolder(name) : new MissingRelation(name);
