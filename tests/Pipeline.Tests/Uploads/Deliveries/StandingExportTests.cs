@@ -67,7 +67,10 @@ public sealed class StandingExportTests(SharedCluster shared) : IClassFixture<Sh
         var (anna, ben) = (await users.AddAsync("anna", "analyst", null, default), await users.AddAsync("ben", "analyst", null, default));
         await _session.RunAsync("grant select on sales to anna");
         _cluster.Clock.Advance(UserStore.KeptFor);
-        Assert.Equal(5, (await FilesAsync(anna.Key)).Count(node => node.Download is not null));
+        // The schedule's file has the rows of a version from before the grant.
+        Assert.Equal(
+            ["step.csv", "subscribed.xlsx", "then-failed.csv", "then-rejected.csv"],
+            (await FilesAsync(anna.Key)).Select(node => node.Download?.Artifact).OfType<string>());
         Assert.Equal("codes", Assert.Single((await folder.SendAsync<LineageView>(HttpMethod.Get, "lineage", key: ben.Key)).Schedules).Name);
         Assert.Equal(["lake:then-failed.csv", "lake:then-rejected.csv"], (await FilesAsync(ben.Key)).Select(node => node.File!.Path));
 
