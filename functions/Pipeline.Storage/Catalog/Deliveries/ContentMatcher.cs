@@ -227,6 +227,7 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
             from part in PartsOf(file)
             from old in part.Keys.SelectMany(key => _superseded[key])
             where !old.AllNames().Intersect(file.AllNames()).Any() && old.Find(FileDefectKind.Duplicate) is null
+                && !(old.MayRepeat && file.At <= old.At)
             from name in old.AllNames()
             where ArchiveNames.MayBeArchiveOf(part.Name, name)
                 || (!_corrected.Contains(file.Name) && ArchiveNames.MayBeCopyOf(part.Name, name))

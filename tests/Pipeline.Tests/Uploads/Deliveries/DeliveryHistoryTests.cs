@@ -192,7 +192,8 @@ public sealed class DeliveryHistoryTests(ITestOutputHelper output)
 
         private async Task AddAsync(Sent file, string choice)
         {
-            Assert.IsType<Reply.Done>(await UploadAsync(file, choice));
+            var reply = await UploadAsync(file, choice);
+            Assert.True(reply is Reply.Done, $"{file.Name}: {reply}");
             var names = (await _folder.StatesAsync()).Split(' ').Select(state => state.Split(':')[0]);
             var withId = DatasetUploads.WithId(file.Name, $"{_uploads:x12}");
             _files.Add(names.Contains(withId) ? file with { StoredName = withId } : file);

@@ -36,6 +36,17 @@ public sealed class UploadChoiceTests(SharedCluster shared) : IClassFixture<Shar
     }
 
     [Fact]
+    public async Task Correction_OfAnAllowedDuplicate_LeavesItsOriginalValid()
+    {
+        await UploadAsync("twins", "day.csv", "n\n1\n");
+        await UploadAsync("twins", "copy.csv", "n\n1\n", "allowDuplicates=1");
+
+        Assert.IsType<Reply.Done>(await UploadAsync("twins", "copy.csv", "n\n2\n"));
+
+        Assert.Equal("1 2", await _session.RunAsync("from twins"));
+    }
+
+    [Fact]
     public async Task StoredEncoding_DoesNotGarbleAFileInUtf8()
     {
         await UploadAsync("names", "a.csv", Encoding.Latin1.GetBytes("who\nM\u00FCller\n"), "encoding=iso-8859-1");
