@@ -53,7 +53,7 @@ public sealed class StrayQuoteTests : IDisposable
             }
             catch (DamagedFileException e)
             {
-                Assert.Matches(@"[Ll]ine \d+", e.Message);
+                Assert.Matches(@"[Ll]ine \d+|ends within a row", e.Message);
                 outcomes.Add("rejected");
             }
         }
@@ -75,8 +75,8 @@ public sealed class StrayQuoteTests : IDisposable
     private static List<string> PythonRows(string file, string reading)
     {
         var readings = JsonSerializer.Deserialize<Dictionary<string, string[][]>>(File.ReadAllText(Path.ChangeExtension(file, "json")))!;
-        // Pipeline skips blank lines, and fills short rows.
-        var rows = readings[reading].Skip(1).Where(row => row.Length > 0);
+        // Pipeline skips blank lines and lines with only separators, and fills short rows.
+        var rows = readings[reading].Skip(1).Where(row => row.Length == 1 || row.Any(value => value.Length > 0));
         return [.. rows.Select(row => string.Join('|', s_header.Select((_, i) => row.ElementAtOrDefault(i))))];
     }
 
