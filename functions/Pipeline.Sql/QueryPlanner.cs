@@ -157,10 +157,6 @@ public sealed class QueryPlanner
             query = await binder.Parser.ParseAsync(sql, cancellationToken);
         }
 
-        var editor = new TreeEditor(binder.Parser, sql, query);
-        JsonCasts.RewriteIn(editor, tables.Where(t => Reads(query, t)));
-        if (await editor.ToSqlAsync(cancellationToken) is var edited && edited != sql)
-            (sql, query) = (edited, await binder.Parser.ParseGeneratedAsync(edited, cancellationToken));
         sql = await EmbeddableAsync(binder.Parser, sql, query, cancellationToken);
         if (query.Object("from_table")?.Type() == "SHOW_REF")
         {
@@ -169,6 +165,8 @@ public sealed class QueryPlanner
             query = await binder.Parser.ParseAsync(sql, cancellationToken);
         }
 
+        if (JsonCasts.MayBeIn(sql, tables.Where(t => Reads(query, t))))
+            (sql, query) = await JsonCasts.RewriteAsync(binder, sql, query, cancellationToken);
         var result = await binder.BindAsync(sql, cancellationToken);
         if (Distribution is not null)
         {

@@ -3,91 +3,106 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Sql;
 
 /// <summary>
-/// Lets JSON become a timestamp by way of TIMESTAMPTZ, as <see cref="JsonTimestamps"/> explains. A tree has no types, so a cast takes that
-/// way if its operand may be JSON. No other value changes by it.
+/// Lets JSON become a timestamp by way of TIMESTAMPTZ, as <see cref="JsonTimestamps"/> explains. A tree has no types, so DuckDB's plan
+/// tells where that happens, also without a written cast.
 /// </summary>
-internal sealed class JsonCasts
+internal static class JsonCasts
 {
     private const string Zoned = "TIMESTAMPTZ";
 
-    private static readonly string[] s_giveText = ["->>", "json_extract_string", "json_extract_path_text", "get_json_object"];
+    /// <summary>False if no value of a query is JSON.</summary>
+    public static bool MayBeIn(string sql, IEnumerable<TableSchema> tables) => MentionsJson(sql)
+        || sql.Contains("->", StringComparison.Ordinal) || tables.Any(table => table.Columns.Any(column => MentionsJson(column.Type)));
 
-    private readonly TreeEditor _editor;
-    private readonly ILookup<string, string> _types;
-    private readonly ILookup<string, JsonObject> _aliases;
-
-    private JsonCasts(TreeEditor editor, IEnumerable<ColumnSchema> columns)
+    /// <summary>A query with all its casts changed.</summary>
+    /// <exception cref="SqlException">It does not bind, or a cast cannot be changed.</exception>
+    public static async Task<(string Sql, JsonObject Query)> RewriteAsync(
+        QueryBinder binder, string sql, JsonObject query, CancellationToken ct)
     {
-        _editor = editor;
-        _types = columns.ToLookup(column => column.Name, column => column.Type, StringComparer.OrdinalIgnoreCase);
-        _aliases = editor.Query.Everything().Where(node => node.IsExpression() && node.Text("alias").Length > 0)
-            .ToLookup(node => node.Text("alias"), StringComparer.OrdinalIgnoreCase);
-    }
+        await ChangeAsync([]);
+        if (await FindAsync(binder, sql, ct) is not { Count: > 0 } places) return (sql, query);
+        await ChangeAsync(places);
+        return (await FindAsync(binder, sql, ct)).Count == 0 ? (sql, query) : throw CannotRewrite();
 
-    /// <summary>Changes a query in place.</summary>
-    public static void RewriteIn(TreeEditor editor, IEnumerable<TableSchema> tables)
-    {
-        var columns = tables.SelectMany(table => table.Columns).ToList();
-        if (!IsJson(editor.Sql) && !editor.Sql.Contains("->", StringComparison.Ordinal) && !columns.Exists(one => IsJson(one.Type))) return;
-        var casts = new JsonCasts(editor, columns);
-        foreach (var node in editor.Query.Everything().Where(node => node.IsExpression()).Reverse().ToList()) casts.Rewrite(node);
-    }
-
-    private static bool IsJson(string text) => text.Contains("json", StringComparison.OrdinalIgnoreCase);
-
-    private static string TargetOf(JsonObject node) => node["cast_type"]?.ToJsonString() ?? "";
-
-    // The parser takes the arrow for a lambda.
-    private static bool IsArrow(JsonObject node) => node.IsExpression("LAMBDA") && node.Object("expr")!.IsExpression("CONSTANT");
-
-    private void Rewrite(JsonObject node)
-    {
-        if (node.IsExpression("CAST"))
+        async Task ChangeAsync(HashSet<ulong?> casts)
         {
-            var (operand, target) = (node.Object("child")!, TargetOf(node));
-            if (!target.Contains("time", StringComparison.OrdinalIgnoreCase) || !MayBeJson(operand, [])) return;
-            var type = PrintTarget(node);
-            if (JsonTimestamps.TypeWithZones(type) is var zoned && zoned != type) Cast(operand, zoned, node.Flag("try_cast"));
-        }
-        else if (NameScope.Same(node.Text("function_name"), "unix_timestamp"))
-        {
-            foreach (var operand in node.Objects("children").Where(child => MayBeJson(child, [])).ToList()) Cast(operand, Zoned);
-        }
-        else if (node.Type().StartsWith("COMPARE_", StringComparison.Ordinal) && node.Below().Any(IsTimestamp))
-        {
-            foreach (var operand in node.Below().Where(IsSurelyJson).ToList()) Cast(operand, Zoned);
+            var editor = new TreeEditor(binder.Parser, sql, query);
+            Rewrite(editor, casts);
+            if (await editor.ToSqlAsync(ct) is var edited && edited != sql)
+                (sql, query) = (edited, await binder.Parser.ParseGeneratedAsync(edited, ct));
         }
     }
 
-    private void Cast(JsonObject operand, string type, bool tries = false) =>
-        _editor.Replace(operand, $"{(tries ? "TRY_" : "")}CAST({_editor.Print(operand)} AS {type})");
+    /// <summary>The places of the casts that would drop an offset; null for one without a place in the text.</summary>
+    public static async Task<HashSet<ulong?>> FindAsync(QueryBinder binder, string sql, CancellationToken ct) =>
+        [.. (await binder.PlanAsync(sql, ct)).Everything().Where(DropsOffset).Select(cast => cast.Location())];
 
-    private string PrintTarget(JsonObject cast)
+    /// <summary>Changes the casts at some places, and those of <c>unix_timestamp</c>, which are in a macro.</summary>
+    public static void Rewrite(TreeEditor editor, IReadOnlySet<ulong?> places)
     {
-        var bare = cast.Without("child");
+        var nodes = editor.Query.Everything().Where(node => node.IsExpression()).Reverse().ToList();
+        var planned = nodes.FindAll(node => node.Location() is { } place && places.Contains(place));
+        var casts = nodes.Where(node => planned.Exists(cast => IsRepeatOf(node, cast))).ToHashSet();
+        foreach (var node in nodes)
+        {
+            if (casts.Contains(node)) RewriteCast(editor, node);
+            if (!NameScope.Same(node.Text("function_name"), "unix_timestamp")) continue;
+            foreach (var operand in node.Objects("children").ToList()) editor.Replace(operand, Cast(editor, operand, Zoned));
+        }
+    }
+
+    /// <summary>The error for a cast that is left after <see cref="Rewrite"/>.</summary>
+    public static SqlException CannotRewrite() => new(SqlErrorKind.Binding,
+        "The query takes JSON for a timestamp in a way that would drop its offset. Extract the value with ->>, and cast it to TIMESTAMP.");
+
+    // The plan has a grouping key only once, and its repeats must stay equal to it.
+    private static bool IsRepeatOf(JsonObject node, JsonObject planned)
+    {
+        if (!TreeComparer.SameExpression(node, planned)) return false;
+        if (ReferenceEquals(node, planned) || node.IsExpression("CAST")) return true;
+        return node.Ancestors().FirstOrDefault() is { } parent && TreeComparer.SameExpression(parent, planned.Ancestors().First());
+    }
+
+    // An implicit cast has the place of its operand, and a cast that is repeated has that of the outermost.
+    private static void RewriteCast(TreeEditor editor, JsonObject node)
+    {
+        var type = TargetOf(editor, node);
+        if (JsonTimestamps.TypeWithZones(type) is var zoned && zoned == type)
+        {
+            editor.Replace(node, $"CAST({Cast(editor, node, Zoned)} AS TIMESTAMP)");
+            return;
+        }
+
+        while (TargetOf(editor, node.Object("child")!) == type) node = node.Object("child")!;
+        editor.Replace(node.Object("child")!, Cast(editor, node.Object("child")!, zoned, node.Flag("try_cast")));
+    }
+
+    private static string Cast(TreeEditor editor, JsonObject operand, string type, bool tries = false) =>
+        $"{(tries ? "TRY_" : "")}CAST({editor.Print(operand)} AS {type})";
+
+    // Empty for anything but a cast.
+    private static string TargetOf(TreeEditor editor, JsonObject node)
+    {
+        if (!node.IsExpression("CAST")) return "";
+        var bare = node.Without("child");
         bare["child"] = TreeBuilder.Null();
-        var text = _editor.Print(bare);
+        var text = editor.Print(bare);
         return text[(text.IndexOf(" AS ", StringComparison.Ordinal) + " AS ".Length)..^1];
     }
 
-    private bool IsTimestamp(JsonObject node) => node.Object("cast_type")?.Text("id") == "TIMESTAMP" || IsColumnOf(node, "TIMESTAMP");
+    private static bool MentionsJson(string text) => text.Contains("json", StringComparison.OrdinalIgnoreCase);
 
-    private bool IsSurelyJson(JsonObject node) =>
-        IsArrow(node) || NameScope.Same(node.Text("function_name"), "json_extract") || IsColumnOf(node, "JSON");
-
-    private bool IsColumnOf(JsonObject node, string type) =>
-        node.Texts("column_names") is [.., var name] && !_aliases.Contains(name) && _types[name].Distinct().SequenceEqual([type]);
-
-    private bool MayBeJson(JsonObject node, HashSet<JsonObject> seen)
+    // A nested type may have JSON and timestamps beside each other.
+    private static bool DropsOffset(JsonObject node)
     {
-        if (!seen.Add(node)) return false;
-        if (node.IsExpression("CAST")) return IsJson(TargetOf(node));
-        if (s_giveText.Contains(node.Text("function_name"), StringComparer.OrdinalIgnoreCase)) return false;
-        if (IsArrow(node) || IsJson(node.Text("function_name"))) return true;
-        if (!node.IsExpression("COLUMN_REF")) return node.Below().Any(part => MayBeJson(part, seen));
-        var names = node.Texts("column_names");
-        // The names of generated SQL start with a dollar sign, and other unknown ones come from a list of names or a lambda.
-        if (!names.Any(name => _types.Contains(name) || _aliases.Contains(name))) return !names[^1].StartsWith('$');
-        return names.Any(name => _types[name].Any(IsJson) || _aliases[name].Any(definition => MayBeJson(definition, seen)));
+        if (node.Text("expression_class") != "BOUND_CAST" || node.Object("child") is not { } operand) return false;
+        // The result of a C# function travels as JSON, in which its timestamps have no offsets.
+        if (operand.Object("child")?.Text("name").StartsWith(SplitNames.Prefix, StringComparison.Ordinal) == true) return false;
+        var (from, to) = (operand.Object("return_type") ?? operand.Object("value")?.Object("type"), node.Object("return_type"));
+        return Count(from, IsJson) > Count(to, IsJson) && Count(to, IsTimestamp) > Count(from, IsTimestamp);
+
+        static int Count(JsonObject? type, Func<JsonObject, bool> matches) => type?.Everything().Count(matches) ?? 0;
+        static bool IsJson(JsonObject type) => type.Text("alias") == "JSON";
+        static bool IsTimestamp(JsonObject type) => type.Text("id") is "TIMESTAMP" or "TIMESTAMP_MS" or "TIMESTAMP_S";
     }
 }

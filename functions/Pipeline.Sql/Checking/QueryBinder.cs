@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using DuckDB.NET.Data;
 
 namespace Pipeline.Sql;
@@ -43,6 +45,17 @@ internal sealed class QueryBinder : IDisposable
             throw new SqlException(SqlErrorKind.TooLarge, "DuckDB needs too much memory or time to plan the query. "
                 + "Check for constant expressions that are expensive to evaluate.", inner: e);
         }
+    }
+
+    /// <summary>The logical plan of a query, before it is optimised.</summary>
+    /// <exception cref="SqlException">The query does not bind.</exception>
+    public async Task<JsonObject> PlanAsync(string sql, CancellationToken cancellationToken)
+    {
+        await BindAsync(sql, cancellationToken);
+        var statement = $"SELECT json_serialize_plan({SqlText.Literal(sql)}, optimize := false)";
+        var json = await _session.RunAsync(statement, reader => reader.Read() ? reader.GetString(0) : "{}", cancellationToken);
+        var plan = JsonNode.Parse(json, null, new JsonDocumentOptions { MaxDepth = 2 * SqlParser.MaxDepth })!.AsObject();
+        return plan.Flag("error") ? throw new SqlException(SqlErrorKind.Binding, plan.Text("error_message")) : plan;
     }
 
     /// <summary>Describes a query. If the system refuses memory, that counts against the query only if it happens twice, while a trivial

@@ -15,6 +15,11 @@ internal sealed class StreamBinder(
     private readonly StoredWindows _plainWindows = new(binder, sql) { PartitionsAllCalls = sources[0].Rules.HasEarlierSemantics };
     private readonly List<TimeWindow> _windows = [];
 
+    // Where the text turns JSON into timestamps; null until a first binding has shown that.
+    private HashSet<ulong?>? JsonCastPlaces { get; init; }
+
+    private bool MayHaveJson => JsonCasts.MayBeIn(sql, [.. sources.Select(source => source.Schema), .. references]);
+
     public async Task<BoundStream> BindAsync()
     {
         var written = await ParseAsync();
@@ -29,7 +34,14 @@ internal sealed class StreamBinder(
         // DuckDB checks and types the query as a batch job would run it.
         var plain = written.Copy();
         if (_windows.Count > 0) await _plainWindows.ReplaceAsync(plain, ct);
-        var (_, result) = await PrintedPositions.BindAsync(binder, plain, sql, ct);
+        var (printed, result) = await PrintedPositions.BindAsync(binder, plain, sql, ct);
+        if (MayHaveJson && await JsonCasts.FindAsync(binder, printed, ct) is { Count: > 0 } casts)
+        {
+            if (JsonCastPlaces is not null) throw JsonCasts.CannotRewrite();
+            var places = await PrintedPositions.ToWrittenAsync(binder.Parser, plain, printed, casts, ct);
+            return await new StreamBinder(binder, sql, sources, references, ct) { JsonCastPlaces = places }.BindAsync();
+        }
+
         var functions = new FunctionRewriter(binder, tables, TimeProvider.System);
         if ((await functions.RewriteAsync(typed, ct) ?? await functions.RewriteAsync(plain, ct)) is { } reason)
             throw StreamChecks.CannotRun(reason);
@@ -71,7 +83,7 @@ internal sealed class StreamBinder(
         }
 
         _checks.CheckSyntax(query);
-        JsonCasts.RewriteIn(new TreeEditor(binder.Parser, sql, query), [.. tables, .. references]);
+        if (MayHaveJson) JsonCasts.Rewrite(new TreeEditor(binder.Parser, sql, query), JsonCastPlaces ?? []);
         foreach (var call in query.Everything().Where(_checks.ReadsClock).ToList()) call.Become(_compiler.Parse([TemporalFilter.Now])[0]);
         // States of earlier layouts hold these literals as decimals.
         if (sources[0].Rules.Layout == StateLayout.Current) DoubleLiterals.ToCasts(_compiler, query, [query]);

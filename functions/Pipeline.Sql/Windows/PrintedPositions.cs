@@ -27,6 +27,15 @@ internal static class PrintedPositions
         }
     }
 
+    /// <summary>The places in the user's text of the expressions at some places of the text that a query was printed as.</summary>
+    public static async Task<HashSet<ulong?>> ToWrittenAsync(
+        SqlParser parser, JsonObject query, string printed, HashSet<ulong?> places, CancellationToken cancellationToken)
+    {
+        var (from, to) = (Located(query).ToList(), Located(await parser.ParseAsync(printed, cancellationToken)).ToList());
+        return from.Count != to.Count ? []
+            : [.. from.Zip(to).Where(pair => places.Contains(pair.Second.Location())).Select(pair => pair.First.Location())];
+    }
+
     /// <summary>The place in the user's text; null if there is none.</summary>
     /// <param name="original">The tree that was printed; its nodes know their places in the user's text.</param>
     /// <param name="sql">The user's text.</param>

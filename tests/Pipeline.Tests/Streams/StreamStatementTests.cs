@@ -15,7 +15,7 @@ public sealed class StreamStatementTests : StreamingApp
         await SqlAsync("create source orders (t timestamp, s string, doc json) with (hub = 'events')", $$"""
             create materialized view instants as
             select t, s::timestamp as a, from_json(doc, '["timestamp"]')[1] as b, (doc::timestamp[])[1] as c
-            from orders where t = '{{Time}}'
+            from (select *, doc -> 0 as first from orders) where t = '{{Time}}' and first = date_trunc('second', t)
             """);
         await SendAsync($$"""{"t": "{{Time}}", "s": "{{Time}}", "doc": ["{{Time}}"]}""");
 

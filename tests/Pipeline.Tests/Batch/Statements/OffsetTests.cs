@@ -22,6 +22,16 @@ public sealed class OffsetTests : IDisposable
     [InlineData("(select try_cast(x as datetime) from (select json_extract(j, 'timestamp') as x))")]
     [InlineData("make_timestamp(unix_timestamp(j -> 'timestamp') * 1000000)")]
     [InlineData("(select ts from t where ts = (j -> 'timestamp'))")]
+    [InlineData("(select ts from (select ts, j -> 'timestamp' as x from t) where x = ts)")]
+    [InlineData("(select ts from (select ts, j -> 'timestamp' from t) v(ts, x) where ts in (x, x))")]
+    [InlineData("(select ts from t where (j -> 'timestamp') between ts - interval 1 minute and ts + interval 1 minute)")]
+    [InlineData("(with e as (select j -> 'timestamp' as x from t) select ts from t join e on x = date_trunc('minute', ts))")]
+    [InlineData("(select ts from t where (j -> 'timestamp')::json = ts)")]
+    [InlineData("(select if((j -> 'timestamp') = ts, max(ts), null) from t group by (j -> 'timestamp') = ts)")]
+    [InlineData("(select (j -> 'timestamp')::timestamp from t group by (j -> 'timestamp')::timestamp)")]
+    [InlineData("(j -> 'timestamp')::timestamp::datetime")]
+    [InlineData("list_transform([j -> 'timestamp'], lambda x: x::timestamp)[1]")]
+    [InlineData("(select value::timestamp from json_each(j) where key = 'timestamp')")]
     [InlineData("(select window_start from t group by tumble(s, '1 minute'))")]
     [InlineData("(select window_start from t group by tumble(j -> 'timestamp', '1 minute'))")]
     [InlineData("""from_json(j, '{"timestamp": "TIMESTAMP"}').timestamp""")]
@@ -38,6 +48,25 @@ public sealed class OffsetTests : IDisposable
             """);
 
         Assert.Equal(Utc, await _bed.SqlAsync($"select ({expression})::varchar from t"));
+    }
+
+    [Fact]
+    public async Task Summary_OfJsonAsATimestamp_IsInUtc()
+    {
+        _bed.Add("t/a.parquet", $"select to_json('{Text}') as j");
+
+        Assert.Contains(Utc, await _bed.SqlAsync("summarize select j::timestamp from t"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Statements_FindTheInstantOfJson_AndStoreNoLocalTime()
+    {
+        _bed.Add("t/a.parquet", "select 1 as id, timestamp '2026-01-31 23:30:00' as seen");
+
+        await _bed.SqlAsync($"update t set seen = to_json('{Text}')::timestamp where seen < to_json('{Text}')", s_tables);
+        Assert.Contains("cannot store the JSON value", await _bed.SqlAsync($"insert into t select 2, to_json('{Text}')", s_tables));
+
+        Assert.Equal($"1,{Utc}", await _bed.SqlAsync("select count(*), max(seen)::varchar from t"));
     }
 
     [Fact]
