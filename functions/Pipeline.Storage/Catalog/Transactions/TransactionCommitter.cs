@@ -10,12 +10,13 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
     private readonly TransactionPublisher _publisher = new(catalog.Log) { OnPublished = CommitTracker.MarkCommitted };
 
     /// <summary>Commits an open transaction.</summary>
+    /// <exception cref="PartialCommitException">Another engine has undone its change to a table.</exception>
     /// <exception cref="StorageException">It has a conflict, and was rolled back. After other errors, it may have committed.</exception>
     public async Task<CommitOutcome> CommitAsync(TransactionRecord record, CancellationToken ct)
     {
         var tracker = CommitTracker.Start();
         var commits = new List<SquashedCommit>();
-        var warnings = new List<string>();
+        var (warnings, lost) = (new List<string>(), new List<string>());
         try
         {
             var checks = await CheckAsync(record, ct);
@@ -25,7 +26,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
             record = await PrepareAsync(record, checks, commits, warnings, ct);
             // From here on, a client that goes away must not leave tables locked.
             record = await DecideAsync(record, checks, warnings, CancellationToken.None);
-            await FinishAsync(record, commits, warnings, CancellationToken.None);
+            await FinishAsync(record, commits, warnings, lost, CancellationToken.None);
             warnings.AddRange(await review.EndAsync(CancellationToken.None));
         }
         catch (Exception e) when (tracker.HasCommitted && AfterCommit.IsOutage(e))
@@ -38,6 +39,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
             throw;
         }
 
+        if (lost.Count > 0) throw new PartialCommitException(lost);
         return new CommitOutcome([.. commits.Where(commit => commit.Drops).Select(commit => commit.Table)], warnings);
     }
 
@@ -45,7 +47,7 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
     public async Task RecoverAsync(TransactionRecord record, CancellationToken ct)
     {
         var commits = await Concurrent.SelectAsync(record.Tables, table => _records.SquashAsync(record, table.Name, ct), ct);
-        await FinishAsync(record, [.. commits.OfType<SquashedCommit>()], warnings: [], ct);
+        await FinishAsync(record, [.. commits.OfType<SquashedCommit>()], warnings: [], lost: [], ct);
     }
 
     private async Task<List<ConflictCheck>> CheckAsync(TransactionRecord record, CancellationToken ct)
@@ -126,13 +128,12 @@ internal sealed class TransactionCommitter(DatasetCatalog catalog, TimeProvider 
         }
     }
 
-    private async Task FinishAsync(TransactionRecord record, List<SquashedCommit> commits, List<string> warnings, CancellationToken ct)
+    private async Task FinishAsync(
+        TransactionRecord record, List<SquashedCommit> commits, List<string> warnings, List<string> lost, CancellationToken ct)
     {
         foreach (var commit in record.State == TransactionState.Committed ? commits : [])
         {
-            if (await _publisher.PublishAsync(record, commit, ct)) continue;
-            warnings.Add($"Another engine has rewritten files of '{commit.Table.Name}' during the COMMIT. "
-                + "The transaction's changes to that table are lost, and those to its other tables stand. Repeat the lost ones.");
+            if (!await _publisher.PublishAsync(record, commit, ct)) lost.Add(commit.Table.Name);
         }
 
         await new StagedSchemas(catalog, record).ApplyAsync(ct);
