@@ -31,14 +31,17 @@ public sealed class DoubtfulRowTests : IDisposable
         Assert.Equal(expected, await ReadAsync("a.csv", text, option));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("north Total,,100000")]
+    [InlineData("north,Subtotal,100000")]
+    [InlineData("north,\u5C0F\u8A08,100000")]
     [Trait("Tier", "Full")]
-    public async Task Convert_SubtotalFarFromBothEnds_IsRejected()
+    public async Task Convert_SubtotalFarFromBothEnds_IsRejected(string subtotal)
     {
         var rows = string.Concat(Enumerable.Repeat("north,shop,1\n", 100_000));
 
         var error = await Assert.ThrowsAsync<DamagedFileException>(
-            () => ReadAsync("a.csv", $"r,s,n\n{rows}north Total,,100000\n{rows}", ""));
+            () => ReadAsync("a.csv", $"r,s,n\n{rows}{subtotal}\n{rows}", ""));
 
         Assert.Contains("Line 100002 is a subtotal", error.Message, StringComparison.Ordinal);
     }

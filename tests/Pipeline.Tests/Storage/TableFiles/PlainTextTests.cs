@@ -107,6 +107,8 @@ public sealed class PlainTextTests : IDisposable
         Assert.NotNull(await ConvertAsync("3,0.5,01067\n4,\"\",\"\"\n"));
         Assert.Equal([[3, 0.50m, "01067"], [4, null, ""]], _duck.Rows($"FROM '{target}'"));
         Assert.Null(await ConvertAsync("3,0.125,01067\n"));
+        Assert.NotNull(await ConvertAsync("3,0.5,north\n4,1.5,north\n5,0.25,Total Wine\n"));
+        Assert.Null(await ConvertAsync("3,0.5,north\n4,1.5,north\n,2,north Total\n5,0.25,south\n"));
 
         async Task<object?> ConvertAsync(string rows)
         {

@@ -74,9 +74,10 @@ internal static class PlainText
     {
         var end = length;
         long? rows = null;
+        var subtotals = new SubtotalSearch(layout.Dialect with { FirstLine = skip + 1 });
         if (length < long.MaxValue)
         {
-            (rows, end) = await Task.Run(() => CountPlain(file, layout, skip, length, ct), ct);
+            (rows, end) = await Task.Run(() => CountPlain(file, layout, skip, length, subtotals, ct), ct);
             if (rows is null) return null;
             using var cut = File.OpenWrite(file);
             cut.SetLength(end);
@@ -96,13 +97,14 @@ internal static class PlainText
         var writing = session.WriteAsync(Select(file, layout, read, skip), read, cells, isCast ? "snappy" : "zstd", [], stop.Token);
         if (length == long.MaxValue)
         {
-            (rows, end) = await Task.Run(() => CountPlain(file, layout, skip, length, ct), ct);
+            (rows, end) = await Task.Run(() => CountPlain(file, layout, skip, length, subtotals, ct), ct);
             if (rows is null) await stop.CancelAsync();
         }
 
         try
         {
             if ((await writing).Sum(f => f.Rows) != rows) return null;
+            subtotals.Check(file, ct);
             if (isCast) await CellCast.WriteAsync(session, cells, [.. layout.Columns.Zip(read, CastOf)], target, ct);
             return (rows.Value, end);
         }
@@ -211,7 +213,8 @@ internal static class PlainText
 
     // How many rows begin before a place, if all have as many values as there are columns, and each is written in the one way that DuckDB reads right; and
     // where the last one ends.
-    private static (long? Rows, long End) CountPlain(string path, TextLayout layout, int skip, long length, CancellationToken ct)
+    private static (long? Rows, long End) CountPlain(
+        string path, TextLayout layout, int skip, long length, SubtotalSearch subtotals, CancellationToken ct)
     {
         using var file = PortableFile.OpenReadHandle(path, FileOptions.SequentialScan);
         var (separator, forms) = ((byte)layout.Dialect.Separator, layout.Columns.Select(c => c.Form.Type).ToArray());
@@ -239,11 +242,13 @@ internal static class PlainText
 
             if (skip == 0)
             {
+                subtotals.BeginBlock(block);
                 while (Row(block[used..], separator, ends, forms, read == 0) is var row && row != 0)
                 {
                     if (offset - block.Length + used >= length) return (rows, offset - block.Length + used);
-                    if (row < 0 || IsDoubtful(block.Slice(used, row), layout.Dialect, isWholeFile: length == long.MaxValue))
-                        return (null, 0);
+                    if (row < 0) return (null, 0);
+                    if (layout.Dialect.MayEscapeBackslashes && block.Slice(used, row).IndexOf(@"\\"u8) >= 0) return (null, 0);
+                    subtotals.Add(block.Slice(used, row));
                     used += row;
                     rows++;
                 }
@@ -253,29 +258,6 @@ internal static class PlainText
             if (read == 0) return left == 0 ? (rows, offset) : (null, 0);
             block[used..].CopyTo(buffer);
         }
-    }
-
-    // What only a reader of all values can decide. A file that is read in parts has more rows than a spreadsheet, so no subtotals.
-    private static bool IsDoubtful(ReadOnlySpan<byte> row, TextDialect dialect, bool isWholeFile) =>
-        (dialect.MayEscapeBackslashes && row.IndexOf(@"\\"u8) >= 0)
-        || (isWholeFile && !dialect.KeepsTotals && MayBeSubtotal(row, (byte)dialect.Separator));
-
-    // A subtotal has a label, and leaves other cells empty.
-    private static bool MayBeSubtotal(ReadOnlySpan<byte> row, byte separator)
-    {
-        const int MaxLabelBytes = 256;
-        if (row[0] != separator && row.IndexOf([separator, separator]) < 0 && !row.TrimEnd("\r\n"u8).EndsWith(separator)) return false;
-        Span<char> label = stackalloc char[MaxLabelBytes];
-        var values = 0;
-        foreach (var range in row.Split(separator))
-        {
-            if (row[range].Trim("\"\r\n"u8) is not [var first, ..] value) continue;
-            var isNumber = char.IsAsciiDigit((char)first) && char.IsAsciiDigit((char)value[^1]);
-            if (!isNumber && Encoding.UTF8.TryGetChars(value, label, out var length) && TextValues.IsSubtotal(label[..length])) return true;
-            if (++values == TotalRows.MaxLabelPosition) break;
-        }
-
-        return false;
     }
 
     // The length of the first row with its end; 0 where it is not all there, and -1 where it is not plain.

@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Globalization;
+using System.Text;
 
 namespace Pipeline.Storage;
 
@@ -20,6 +22,10 @@ internal static class TextValues
         "ergebnis", "gesamtergebnis", "итог", "集計", "汇总",
     ], StringComparer.OrdinalIgnoreCase).GetAlternateLookup<ReadOnlySpan<char>>();
 
+    // With other letters among its words, the search would not be vectorised.
+    private static readonly SearchValues<string> s_asciiTotals =
+        SearchValues.Create([.. s_totals.Set.Where(word => Ascii.IsValid(word))], StringComparison.OrdinalIgnoreCase);
+
     private static readonly string[] s_months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
     /// <summary>Whether a column of numbers or dates has no value here. In a column of texts these are words like others.</summary>
@@ -28,6 +34,9 @@ internal static class TextValues
 
     /// <summary>Whether a row that begins so may be the total of those above it.</summary>
     public static bool IsTotal(ReadOnlySpan<char> value) => value.Length < 20 && s_totals.Contains(value.TrimEnd(':'));
+
+    /// <summary>False if a long text has no word for a total.</summary>
+    public static bool MayHaveTotal(ReadOnlySpan<char> text) => !Ascii.IsValid(text) || text.ContainsAny(s_asciiTotals);
 
     /// <summary>Whether a value may label a subtotal. Excel writes "north Total", and in some languages "Total north".</summary>
     public static bool IsSubtotal(ReadOnlySpan<char> value) => IsTotal(value)
