@@ -53,7 +53,7 @@ public sealed class RandomHistoryTests
         for (var round = 0; round < TestTier.Count(gate: 12, inLongRun: 36); round++)
         {
             if (round % RoundsPerReset == 0) await history.ResetAsync();
-            await RunRoundAsync(cluster, history, random);
+            await RunRoundAsync(cluster, history, random, () => Draw(history, random));
             await history.CheckAsync();
             // Whatever has happened, no name may be stuck.
             await history.RunAloneAsync(Draw(history, random));
@@ -64,6 +64,30 @@ public sealed class RandomHistoryTests
                 history.Note($"{days} days pass");
                 await cluster.PassDaysAsync(days);
             }
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    [Trait("Tier", "Full")]
+    public async Task Deliveries_UnderFaults_CountOnce_AndAreReadFromTheGrantOn(int number)
+    {
+        var seed = TestTier.Seed(0) + number;
+        await using var cluster = await TestCluster.StartAsync(seed, hosts: 2);
+        var history = await History.StartAsync(cluster, $"Seed {seed}");
+        var random = new Random(seed);
+        var deliveries = new Deliveries(cluster, history, random);
+        await history.ResetAsync();
+        await deliveries.StartAsync();
+        var rounds = TestTier.Count(gate: 8, inLongRun: 20);
+        for (var round = 0; round < rounds; round++)
+        {
+            if (round == rounds / 2) await deliveries.GrantAsync();
+            await RunRoundAsync(cluster, history, random, deliveries.Draw);
+            await history.CheckAsync();
+            await history.RunAloneAsync(deliveries.Draw());
+            await history.CheckAsync();
+            await deliveries.CheckAsync();
         }
     }
 
@@ -117,9 +141,9 @@ public sealed class RandomHistoryTests
         }
     }
 
-    private static async Task RunRoundAsync(TestCluster cluster, History history, Random random)
+    private static async Task RunRoundAsync(TestCluster cluster, History history, Random random, Func<Workload> draw)
     {
-        var workloads = Enumerable.Range(0, random.Next(2, 4)).Select(_ => Draw(history, random)).ToList();
+        var workloads = Enumerable.Range(0, random.Next(2, 4)).Select(_ => draw()).ToList();
         var kills = random.Next(5) == 0;
         var fails = random.Next(4) == 0;
         cluster.Storage.Faults = new StorageFaults(Delayed: 0.05, Failed: fails ? 0.01 : 0, Repeated: 0.03);

@@ -29,14 +29,16 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
 
     public Steps Steps { get; } = new(cluster.Lake);
 
+    public required string AuditorKey { get; init; }
+
     public Names Names { get; private set; } = null!;
 
     private IEnumerable<Step> UncheckedSteps => _unchecked.SelectMany(one => one.Statements).Select(statement => statement.Step);
 
     public static async Task<History> StartAsync(TestCluster cluster, string title)
     {
-        await cluster.AddUserAsync(Auditor, "analyst");
-        return new History(cluster, await cluster.AddUserAsync("analyst", "analyst"), title);
+        var auditor = await cluster.AddUserAsync(Auditor, "analyst");
+        return new History(cluster, await cluster.AddUserAsync("analyst", "analyst"), title) { AuditorKey = auditor };
     }
 
     /// <summary>Goes on with new names: a closed table A, and an open table B.</summary>
@@ -211,7 +213,8 @@ internal sealed class History(TestCluster cluster, string analyst, string title)
         Require(reply is not Reply.Done { Rows.Length: > 0 }, $"A user without a grant reads closed rows in {table}: {reply}");
     }
 
-    private void Require(bool holds, string message)
+    /// <summary>Fails with all steps, unless something holds.</summary>
+    public void Require(bool holds, string message)
     {
         if (holds) return;
         var changes = cluster.Storage.TakeRequests().Where(request => request is { IsChange: true, IsOfDatasets: true }).TakeLast(100);

@@ -167,10 +167,24 @@ internal sealed class Steps(string lake)
     public Step Upload(string name)
     {
         var number = NextNumber();
-        var upload = $"?upload={number:D12}";
-        return new RequestStep($"upload r{number} to {name}", now => Deliver(now, name, number), async session =>
-            await session.SendAsync(HttpMethod.Put, $"datasets/{name}/files/{number}.csv{upload}", $"id,n\nr{number},0\n") is var sent
-                and not Reply.Done ? sent : await session.SendAsync(HttpMethod.Post, $"datasets/{name}/complete{upload}"));
+        return Upload(name, $"{number}.csv", $"r{number}", now => Deliver(now, name, number));
+    }
+
+    /// <summary>Uploads an edition of a file. That changes nothing if the table has its row, and otherwise replaces the file's row.</summary>
+    public Step Deliver(string name, string file, int edition)
+    {
+        var id = $"{file}.{edition}";
+        return Upload(name, $"{file}.csv", id, now => now.Change(name, rows => rows.ContainsKey(id) ? rows
+            : rows.RemoveRange(rows.Keys.Where(other => other.StartsWith($"{file}.", StringComparison.Ordinal))).Add(id, 0)));
+    }
+
+    /// <summary>Uploads a file with one row, always from the same folder.</summary>
+    public RequestStep Upload(string name, string file, string id, Effect effect)
+    {
+        var terms = $"?upload={NextNumber():D12}&folder=home";
+        return new RequestStep($"upload {id} as {name}/{file}", effect, async session =>
+            await session.SendAsync(HttpMethod.Put, $"datasets/{name}/files/{file}{terms}", $"id,n\n{id},0\n") is var sent
+                and not Reply.Done ? sent : await session.SendAsync(HttpMethod.Post, $"datasets/{name}/complete{terms}"));
     }
 
     public Step CopyBlob(string name)
