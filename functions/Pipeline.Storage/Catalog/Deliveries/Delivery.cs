@@ -1,21 +1,5 @@
 namespace Pipeline.Storage;
 
-/// <summary>What a file is to the one that its table has under its name.</summary>
-internal enum DeliveryKind
-{
-    /// <summary>The table has none.</summary>
-    New,
-
-    /// <summary>It has the content that was loaded, so it adds nothing.</summary>
-    Same,
-
-    /// <summary>Its rows take the place of the earlier file's.</summary>
-    Correction,
-
-    /// <summary>It may be a correction, or another file that only has the same name. Its sender must decide.</summary>
-    Conflict,
-}
-
 /// <summary>A file that has been read for its table.</summary>
 /// <param name="File">The version that was read.</param>
 /// <param name="Findings">What reading it has shown.</param>
@@ -49,6 +33,3 @@ internal sealed record Delivery(ObjectInfo File, FileFindings Findings)
     public static string? SourceOf(UploadTerms? terms, string name, string? part) => terms is { Folder: { } folder, Upload: { } upload }
         ? UploadTerms.IdBelow(folder, $"{DatasetUploads.WithoutId(name, upload)}/{part}") : null;
 }
-
-/// <summary>An upload has a <see cref="DeliveryKind.Conflict"/>.</summary>
-internal sealed class DeliveryConflictException(string message) : StorageException(message);
