@@ -84,7 +84,7 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
             await RejectAsync(e.Faults);
         }
 
-        // A refresh that must wait for another gets no receipt, so the sweep starts it later.
+        // A job that must wait for another gets no receipt, so that it is started later.
         async Task<string?> SubmitAsync()
         {
             if (SubscribedRefresh.AppliesTo(subscription))
@@ -93,6 +93,10 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
                     : await new SubscribedRefresh(jobs, receipts, store, subscription).TryStartAsync(client, cancellationToken);
             }
 
+            var turns = new SubscriptionTurns(jobs, receipts, store);
+            if (await receipts.WrittenAtAsync(receipt, cancellationToken) is null
+                && !await turns.TryTakeAsync(client, subscription, id, upload.Dataset, cancellationToken))
+                return null;
             await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, cancellationToken);
             return id;
         }

@@ -40,7 +40,7 @@ internal sealed class SubscribedRefresh(JobService jobs, JobReceipts receipts, I
         await TryStartAfterAsync(client, last, state, ct);
     }
 
-    private static bool IsActive(JobStatus? status) => status is JobStatus.Pending or JobStatus.Running or JobStatus.Suspended;
+    public static bool IsActive(JobStatus? status) => status is JobStatus.Pending or JobStatus.Running or JobStatus.Suspended;
 
     private async Task<(JobReceipt? Receipt, JobStatus? Status)> FindLastAsync(DurableTaskClient client, CancellationToken ct)
     {

@@ -111,6 +111,33 @@ public sealed class SubscribedReportTests(SharedCluster shared) : IClassFixture<
         Assert.Equal([JobStatus.Completed, JobStatus.Completed], (await JobsAsync("fed")).Select(job => job.Status));
     }
 
+    [Fact]
+    public async Task Change_DuringTheJobOfAnEarlierOne_WaitsAndHasTheLastWord()
+    {
+        await _session.RunAsync("create table level as select 0 n");
+        await new DeliveryFolder(_cluster, "level").SubscribeAsync("gauge", "create or replace table gauge as from level");
+        using var held = _cluster.Storage.Hold(request => request.Method == "PUT" && request.Path == DeltaPath.Commit("gauge", 0));
+        await ChangeAsync(1);
+        await held.Sent;
+
+        await ChangeAsync(2);
+        Assert.Single(await JobsAsync("gauge"));
+        held.Release();
+        await _cluster.SettleAsync();
+        await TickAsync(1);
+        await _cluster.SettleAsync();
+
+        Assert.Equal("2", await _session.RunAsync("from gauge"));
+
+        async Task ChangeAsync(int n)
+        {
+            _cluster.Clock.Advance(TimeSpan.FromSeconds(2));
+            await _session.RunAsync($"update level set n = {n}");
+            await Create<UploadManifests>(0).WriteAsync("level", default);
+            await Create<JobSweep>(0).RunAsync(_cluster.Hub.Client, DateTimeOffset.UnixEpoch, default);
+        }
+    }
+
     private T Create<T>(int host) => ActivatorUtilities.CreateInstance<T>(_cluster.Hosts[host].Services);
 
     private Task TickAsync(int host) => Create<ViewSubscriptions>(host).RunAsync(new TimerInfo(), _cluster.Hub.Client, default);
