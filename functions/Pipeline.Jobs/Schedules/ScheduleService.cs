@@ -16,7 +16,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
 
     private const int ParallelReads = 8;
 
-    // A time that is older has been missed. Jobs that are on time do not wait for those before.
+    // A time that is older has been missed. Jobs that are on time wait for those before only if they may overwrite them.
     private static readonly TimeSpan Punctual = TimeSpan.FromMinutes(2);
 
     // The clock strikes every minute.
@@ -161,10 +161,13 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     /// <summary>Starts a job of a schedule now, with the dates of now.</summary>
     /// <exception cref="NotFoundException">There is none of that name.</exception>
     /// <exception cref="SpecException">The spec is no longer valid, for instance because a dataset is gone.</exception>
+    /// <exception cref="ConflictException">The job would add the rows of an interval again.</exception>
     public async Task<(string Id, string Kind)> RunAsync(DurableTaskClient client, string name, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        var started = await jobs.SubmitAsync(client, Json(await FindAsync(name, cancellationToken)), JobId.New(now), cancellationToken, now);
+        var schedule = await FindAsync(name, cancellationToken);
+        await EnsureIntervalIsOpenAsync(client, schedule, now, cancellationToken);
+        var started = await jobs.SubmitAsync(client, Json(schedule), JobId.New(now), cancellationToken, now);
         await store.ChangeAsync(name, old => old?.After(new ScheduledRun(now, started.Id)), cancellationToken);
         return started;
     }
@@ -252,6 +255,33 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         return null;
     }
 
+    // A slow run would replace the output of the next.
+    private bool MayOverwrite(StoredSchedule schedule)
+    {
+        try
+        {
+            return !Backfills.AddsRows(schedule.Spec) && jobs.Use(Json(schedule), "") is { Outputs.Count: > 0 } or { LeavesBy.Count: > 0 };
+        }
+        catch (SpecException)
+        {
+            return false; // Its run reports that.
+        }
+    }
+
+    // A run that is started by hand gets the last complete interval, as the latest scheduled one did.
+    private async Task EnsureIntervalIsOpenAsync(
+        DurableTaskClient client, StoredSchedule schedule, DateTimeOffset now, CancellationToken ct)
+    {
+        if (!schedule.Spec.GetRawText().Contains("{interval", StringComparison.Ordinal) || !Backfills.AddsRows(schedule.Spec)) return;
+        var end = schedule.Schedule.IntervalAt(now)?.End;
+        foreach (var id in schedule.Runs().Where(run => run.Time >= end).Select(run => run.JobId).OfType<string>())
+        {
+            if ((await jobs.FindAsync(client, id, ct))?.Status is JobStatus.Failed or JobStatus.Canceled) continue;
+            throw new ConflictException($"The job '{id}' has run for the last complete interval, and another would add its rows again. "
+                + "To repeat it, delete those rows, and backfill that date with --rerun.");
+        }
+    }
+
     private async Task PauseAsync(StoredSchedule schedule, string reason, CancellationToken cancellationToken)
     {
         // Somebody may have taken it over meanwhile.
@@ -270,7 +300,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         {
             var uses = schedule.Table is null ? [] : await TableScheduleWriter.UsesAsync(jobs, schedule, cancellationToken);
             var written = uses.SelectMany(use => use.Outputs).ToList();
-            var previous = now - at > Punctual || schedule.Table is not null ? schedule.Last?.JobId : null;
+            var previous = now - at > Punctual || schedule.Table is not null || MayOverwrite(schedule) ? schedule.Last?.JobId : null;
             foreach (var before in written.Select(_writers.GetValueOrDefault).Append(previous).OfType<string>().Distinct())
             {
                 if (IsActive(await jobs.FindAsync(client, before, cancellationToken)))

@@ -94,8 +94,8 @@ internal sealed partial class Backfills(JobService jobs)
             + $"{scheduled[^1]}, and the job would add their rows again. Choose other dates, or delete those rows and use --rerun.");
     }
 
-    // Also in the steps of a workflow.
-    private static bool AddsRows(JsonElement spec)
+    /// <summary>Whether a spec appends or inserts, also in the steps of a workflow.</summary>
+    internal static bool AddsRows(JsonElement spec)
     {
         Nesting.EnsureStack();
         return spec.ValueKind == JsonValueKind.Object && spec.EnumerateObject().Any(field => field.Name switch

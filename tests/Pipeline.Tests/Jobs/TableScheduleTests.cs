@@ -80,7 +80,7 @@ public sealed class TableScheduleTests(TeamApp app) : IClassFixture<TeamApp>
             using var accepted = JsonDocument.Parse(await app.SendAsync("submitter", "POST query", Accepted, body));
             await app.CompletedAsync(accepted.RootElement.GetProperty("id").GetString()!);
         }
-        await SqlAsync("copy staff to 'lake:in/b.csv'");
+        await SqlAsync("copy (select 2 as id) to 'lake:in/b.csv'");
 
         Assert.Equal("1 row loaded from 1 file", (await RunDueAsync(name))[0].Output!.Summary);
         Assert.Contains("FROM 'lake:in' SCHEDULE '0 0 1 1 *';", await SqlAsync("show create table shop.orders"), StringComparison.Ordinal);

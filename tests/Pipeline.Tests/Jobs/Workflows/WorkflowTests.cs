@@ -198,6 +198,22 @@ public sealed class WorkflowTests(WholeApp app) : IClassFixture<WholeApp>, IDisp
 
     [Fact]
     [Trait("Tier", "Full")]
+    public async Task RunByHand_ThatWouldAppendAnIntervalAgain_IsRejected()
+    {
+        await _bed.RunAsync("submit", _bed.Write("yearly.json", """
+            { "kind": "batch", "name": "yearly", "schedule": "0 0 1 1 *", "query": "select $start as start",
+              "parameters": { "start": "{intervalStart}" }, "output": { "dataset": "years", "mode": "append" } }
+            """));
+        await _bed.RunAsync("schedules", "run", "yearly", "--wait");
+
+        var again = await _bed.TryAsync("schedules", "run", "yearly", "--wait");
+
+        Assert.Contains("has run for the last complete interval", again.Error, StringComparison.Ordinal);
+        Assert.Equal("1", await _bed.QueryAsync("select count(*) from years"));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
     public async Task Backfill_OfTimesThatTheScheduleHasAppended_IsRejected()
     {
         const string Job = """
