@@ -185,7 +185,8 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         foreach (var node in nodes)
         {
             if (UsesOwnersRights(node) && !await MayOwnerReadAsync(node)) return node;
-            var asRead = node.TableId is null ? node : node with { Succession = node.Succession ?? earliest };
+            var asRead = node.TableId is null || ReferenceEquals(node, root) ? node
+                : node with { Succession = node.Succession ?? earliest ?? await FindCopiedVersionAsync(node, nodes) };
             if (ReferenceEquals(node, root) || PrivilegeOn(asRead) > Privilege.None) continue;
             if ((await WalkAsync(Unopened(root), Unopened)).Exists(reached => ReferenceEquals(reached, node))) return asRead;
 
@@ -193,6 +194,18 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         }
 
         return null;
+    }
+
+    // Even the latest version of a copy has the rows that its source had then. Null if the user's grant covers that version.
+    private async Task<Succession?> FindCopiedVersionAsync(AccessNode source, List<AccessNode> nodes)
+    {
+        var name = Securables.Of(source.Subject)?.Name;
+        var copies = nodes.FindAll(node => node.TableId != source.TableId && !Owns(node)
+            && node.Ancestors.Contains(name, StringComparer.OrdinalIgnoreCase));
+        if (copies.Count == 0 || name is null) return null;
+        var (copiedAt, grantedAt) = (copies.Min(copy => copy.CommittedAt), ReadableSince(source));
+        if (copiedAt >= grantedAt || copiedAt >= source.CommittedAt || grantedAt == DateTimeOffset.MaxValue) return null;
+        return await graph.IsUnchangedBetweenAsync(name, copiedAt, grantedAt) ? null : new Succession(copiedAt);
     }
 
     private async Task<bool> MayOwnerReadAsync(AccessNode view)

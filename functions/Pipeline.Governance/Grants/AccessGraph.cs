@@ -59,6 +59,14 @@ internal sealed class AccessGraph(
     public async Task<AccessNode> ResolveAsync(SourceRef source) =>
         _resolved.GetValueOrDefault(source) ?? _resolved.GetOrAdd(source, await FollowAsync(source));
 
+    /// <summary>Whether a table's log shows that it had the same version at two times.</summary>
+    public async Task<bool> IsUnchangedBetweenAsync(string dataset, DateTimeOffset from, DateTimeOffset to)
+    {
+        if ((await Relations.FindAsync(dataset, ct)).Table is not { } table) return false;
+        var version = await log.VersionAtAsync(table, from, ct);
+        return version == await log.VersionAtAsync(table, to, ct) && version >= await log.FirstVersionAsync(table, ct);
+    }
+
     /// <summary>The schema that a dataset of a name is in.</summary>
     public async Task<AccessNode> SchemaOfAsync(string dataset)
     {

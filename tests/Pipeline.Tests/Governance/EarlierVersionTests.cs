@@ -59,6 +59,24 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
     }
 
     [Fact]
+    public async Task Grantee_OfASource_ReadsOnlyTheCopiesOfTheVersionsFromTheGrantOn()
+    {
+        await _owner.RunAsync("create table fees as select 900 fee", "revoke all on fees from public");
+        await _owner.RunAsync("create table old_fees as from fees", "create materialized view fee_view as from fees");
+        await _owner.RunAsync("update fees set fee = 0", "create table new_fees as from fees", "grant select on fees to analyst");
+        await _owner.RunAsync("update fees set fee = 1");
+        _cluster.ExpireCaches();
+
+        AssertIsDenied(await shared.Analyst.TryAsync("from old_fees"));
+        AssertIsDenied(await shared.Analyst.TryAsync("from fee_view"));
+        Assert.Equal("0", await shared.Analyst.RunAsync("from new_fees"));
+
+        await _owner.RunAsync("refresh materialized view fee_view", "grant select on old_fees to analyst");
+        _cluster.ExpireCaches();
+        Assert.Equal("1 900", await shared.Analyst.RunAsync("from fee_view union all from old_fees"));
+    }
+
+    [Fact]
     public async Task Table_ThatMovesToAGrantedSchema_OpensNoEarlierVersion()
     {
         await _owner.RunAsync(
