@@ -67,7 +67,8 @@ public partial class PipelineClient
     internal async Task<UploadedFile> SendFileAsync(
         DatasetUpload upload, string path, string file, Action<long> onBytes, CancellationToken cancellationToken)
     {
-        var length = new FileInfo(file).Length;
+        // A link's own length is that of its target's path.
+        var length = (File.ResolveLinkTarget(file, returnFinalTarget: true) as FileInfo ?? new FileInfo(file)).Length;
         if (length <= MaxFileBytes)
         {
             using var body = new FileUpload(file, 0, length, bytes => onBytes(bytes));

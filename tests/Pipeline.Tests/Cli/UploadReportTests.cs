@@ -51,6 +51,44 @@ public sealed class UploadReportTests
             (await app.TryAsync("query", $"select sum(amount) from {table}", "-o", "csv", "--no-header")).Out.Trim();
     }
 
+    [Theory]
+    [InlineData("_march.csv")]
+    [InlineData("april.dat")]
+    public async Task Folder_WithASkippedFileThatHasItsHeader_IsRejected(string name)
+    {
+        await using var app = new AppFolder();
+        Directory.CreateDirectory(app["sales/_temporary"]);
+        app.Write("sales/january.csv", "amount\n1\n");
+        app.Write("sales/_temporary/part.csv", "amount\n2\n");
+        app.Write("sales/.january.csv", "amount\n3\n");
+        Assert.Equal("1", await app.QueryAsync("from './sales'"));
+
+        app.Write($"sales/{name}", "amount\n10\n");
+
+        var run = await app.TryAsync("query", "from './sales'");
+        Assert.Contains($"{name} in ./sales has the header", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Folder_WithLinks_HasTheRowsOfALinkedFile_AndIsRejectedForLinkedTables()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Links need a privilege.");
+        await using var app = new AppFolder();
+        Directory.CreateDirectory(app["sales"]);
+        Directory.CreateDirectory(app["archive"]);
+        app.Write("sales/january.csv", "amount\n1\n");
+        File.CreateSymbolicLink(app["sales/february.csv"], app[app.Write("archive/february.csv", "amount\n10\n")]);
+        Assert.Equal("11", await app.QueryAsync("select sum(amount) from './sales'"));
+
+        File.CreateSymbolicLink(app["latest.csv"], app.Write("n.csv", "n\n1\n2\n3\n4\n"));
+        await app.RunAsync("upload", "latest.csv", "latest");
+        Assert.Equal("10", await app.QueryAsync("select sum(n) from latest"));
+
+        Directory.CreateSymbolicLink(app["sales/old"], app["archive"]);
+
+        Assert.Contains("leads to a folder with tables", (await app.TryAsync("query", "from './sales'")).Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     [Trait("Tier", "Full")]
     public async Task Correction_ReplacesTheFileFromItsPath_WhateverNameThatWasStoredUnder()

@@ -175,7 +175,7 @@ internal sealed class TrainCommand : Verb
             throw new CliException(CliFault.Usage($"--weights needs the network's --model: {string.Join(", ", VisionModels.Names)}."));
         var path = Path.GetFullPath(file, context.Environment.WorkingFolder);
         return File.Exists(path)
-            ? new LocalDataset(file, [new LocalDataset.DataFile(path, WeightsName(file), new FileInfo(path).Length)])
+            ? new LocalDataset(file, [LocalDataset.DataFile.Named(path, WeightsName(file))])
             : throw MissingFile.Of($"There is no file {file}.", path);
     }
 

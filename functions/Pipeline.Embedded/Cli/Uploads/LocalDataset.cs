@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Pipeline.Commands;
 using Pipeline.NetCdf;
 using Pipeline.Storage;
 
@@ -39,11 +40,15 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     internal sealed record DataFile(string FullPath, string Path, long Length)
     {
         /// <summary>A file by its path from a folder.</summary>
-        public static DataFile Of(string root, string full) => new(full, PathOf(root, full), new FileInfo(full).Length);
+        public static DataFile Of(string root, string full) => Named(full, PathOf(root, full));
 
         /// <summary>The path of a file or a folder from another folder, with <c>/</c> on every system.</summary>
         public static string PathOf(string root, string full) =>
             System.IO.Path.GetRelativePath(root, full).Replace(System.IO.Path.DirectorySeparatorChar, '/');
+
+        /// <summary>A file under some path. It has the length of its target if it is a link.</summary>
+        public static DataFile Named(string full, string path) =>
+            new(full, path, LocalFiles.Resolve(full) is { Exists: true } file ? file.Length : 0);
 
         /// <summary>Whether its name, or that of a folder, starts with '_' or '.'.</summary>
         public bool IsHidden => DatasetFolders.IsHiddenFile($"dataset/{Path}");
@@ -105,7 +110,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
 
     private static LocalDataset OpenFile(string path, string full, bool lines)
     {
-        var file = new DataFile(full, Path.GetFileName(full), new FileInfo(full).Length);
+        var file = DataFile.Named(full, Path.GetFileName(full));
         var listing = new LocalListing([file], []);
         if ((lines && !IsParquet(full)) || LogName().IsMatch(full)) return AsLines(path, listing, _ => true);
         if (IsData(full) || DatasetFolders.IsFileByName(full)) return new LocalDataset(path, [file]) { Account = new([file.Path], []) };
@@ -121,7 +126,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     {
         var full = Path.GetFullPath(path, workingFolder);
         if (File.Exists(full))
-            return new LocalDataset(path, [new DataFile(full, Path.GetFileName(full), new FileInfo(full).Length).AsIs()]);
+            return new LocalDataset(path, [DataFile.Named(full, Path.GetFileName(full)).AsIs()]);
         var all = List(path, full, workingFolder);
         var files = all.Files.FindAll(file => !file.IsHidden);
         return files.Count > 0
@@ -168,7 +173,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     /// <returns>The file, or null if there is none.</returns>
     public static LocalDataset? FindFile(string path, string folder, string workingFolder) =>
         Nearby(path, ObjectName.CheckPath, folder).FirstOrDefault(File.Exists) is { } full
-            ? new LocalDataset(Shown(full, workingFolder), [new DataFile(full, path[(path.IndexOf('/') + 1)..], new FileInfo(full).Length)])
+            ? new LocalDataset(Shown(full, workingFolder), [DataFile.Named(full, path[(path.IndexOf('/') + 1)..])])
             : null;
 
     /// <summary>Looks for a folder of such files, as <see cref="FindFile"/> does for one.</summary>
@@ -228,28 +233,49 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
             && (IsData(file.FullPath)
                 || (file.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{file.Path}"))));
         if (PhotoFolder.TryRead(shown, all, tables) is { } photos) return photos;
-        RejectTextTables(shown, all, tables);
+        RejectSkippedTables(shown, all, tables);
+        RejectLinkedTables(shown, all, tables);
         // A Delta table comes with its log, which tells which files count.
         List<DataFile> files = [.. tables, .. all.Files.Where(file => file.IsLog && !Path.GetFileName(file.Path).StartsWith('.'))];
         return new LocalDataset(shown, files) { Account = all.Account(files, WhyNoTable) };
     }
 
-    // A .txt file is skipped, unless its header shows that its rows would be missing.
-    private static void RejectTextTables(string shown, LocalListing all, List<DataFile> tables)
+    // A file is skipped, unless its header shows that its rows would be missing. Those in hidden folders are the leftovers of writers.
+    private static void RejectSkippedTables(string shown, LocalListing all, List<DataFile> tables)
     {
-        var texts = all.Files.FindAll(file => file is { IsText: true, IsHidden: false });
-        if (texts.Count == 0) return;
+        var skipped = all.Files.Except(tables)
+            .Where(file => file.Path.Split('/') is [.. var folders, [not '.', ..]] && !folders.Any(IsHiddenName)).ToList();
+        if (skipped.Count == 0) return;
         var headers = tables.Where(file => TableFile.IsPlainText(file.Path)).Select(FirstLine).Where(line => line.Length > 0).ToHashSet();
-        if (headers.Count == 0 || texts.Find(file => headers.Contains(FirstLine(file))) is not { } rows) return;
+        if (headers.Count == 0 || skipped.Find(HasRowsOfTables) is not { } rows) return;
         throw new CliException(CliFault.InvalidInput(
-            $"{rows.Path} in {shown} has the header of the tables beside it, but a .txt file in a folder is not read as a table.",
-            "Rename it to .csv, or leave it out with a glob such as '*.csv'."));
+            $"{rows.Path} in {shown} has the header of the tables beside it, but a file with such a name is not read as a table.",
+            "Give it a name like theirs, or leave it out with a glob such as '*.csv'."));
+
+        bool HasRowsOfTables(DataFile file) =>
+            file.Length > 0 && FirstLine(file) is var line && headers.Contains(line) && file.Length > line.Length + 1;
+
+        static bool IsHiddenName(string name) => name is ['.' or '_', ..];
 
         static string FirstLine(DataFile file)
         {
             using var text = PortableFile.OpenText(file.FullPath);
             var start = new char[1 << 12];
             return new string(start, 0, text.ReadBlock(start)).Split('\n', '\r')[0];
+        }
+    }
+
+    private static void RejectLinkedTables(string shown, LocalListing all, List<DataFile> tables)
+    {
+        if (tables is not [var first, ..]) return;
+        var root = first.FullPath[..^first.Path.Length];
+        foreach (var link in all.Links.Where(link => !DatasetFolders.IsHiddenFile($"dataset/{link}file")))
+        {
+            var folder = Directory.ResolveLinkTarget(Path.Combine(root, link.TrimEnd('/')), returnFinalTarget: true)?.FullName;
+            // A link within the folder leads to rows that are read anyway.
+            if (!Directory.Exists(folder) || $"{folder}{Path.DirectorySeparatorChar}".StartsWith(root, StringComparison.Ordinal)) continue;
+            if (!LocalListing.Of(folder, folder).Files.Exists(file => !file.IsHidden && IsData(file.FullPath))) continue;
+            throw new CliException(CliFault.InvalidInput($"{link} in {shown} leads to a folder with tables.", LocalListing.IsLink));
         }
     }
 
