@@ -13,15 +13,18 @@ internal static class DependentViews
     public static async Task<PlannedStatement> PlanAsync(PlannedStatement planned, QueryLowering lowering, CancellationToken ct)
     {
         var statement = planned.Command!.Statement;
-        var column = statement.Action is CatalogAction.DropColumn or CatalogAction.RenameColumn ? statement.Column : null;
+        var widens = statement.Action == CatalogAction.WidenColumn;
+        var column = widens || statement.Action is CatalogAction.DropColumn or CatalogAction.RenameColumn ? statement.Column : null;
         if (!statement.Drops && !statement.Renames && column is null) return planned;
         var views = await ViewDependencies.FindAsync(lowering.Datasets.Relations, statement.Target, [statement.Target], ct);
         if (column is not null) views.RemoveAll(view => !SqlTokens.Mentions(view.View!.Query, column));
+        // A view in PostgreSQL's dialect has the casts that the column's former type needed.
+        if (widens) views.RemoveAll(view => view.View!.PostgresTypes is null);
         if (views.Count == 0) return planned;
         var names = Names(views);
         var subject = column is null ? $"'{statement.Target}'" : $"'{statement.Target}' and name its column '{column}'";
         // A stream would go on, or stop with an alarm, where a view only fails when it is read.
-        if (statement.Behavior == DropBehavior.Warn && views.TrueForAll(view => view.View!.Stream is null))
+        if (!widens && statement.Behavior == DropBehavior.Warn && views.TrueForAll(view => view.View!.Stream is null))
             return planned with { Notices = [$"These views read {subject}, and fail while nothing has that name: {names}."] };
         if (statement.Behavior == DropBehavior.Cascade && column is null)
         {
@@ -31,6 +34,7 @@ internal static class DependentViews
 
         var undone = statement.NewName is null ? "dropped" : "renamed";
         var remedy = statement.Drops ? "Drop them first, or write CASCADE to drop them too." : "Replace or drop them first.";
+        if (widens) (undone, remedy) = ("changed", "Drop them first, and create them again afterwards.");
         throw new StorageException($"Nothing was {undone}, because these views read {subject}: {names}. {remedy}")
         {
             Code = ErrorCodes.DependentObjects,

@@ -68,6 +68,7 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
         }
 
         var clause = PostgresType.ToSql(types.Select(column => (column.Name, column.Type.Declared)));
+        if (clause.Length == 0 && !part.IsMaterialized) clause = $"{PostgresType.ListKeywords} () ";
         return $"{clause}{tokens.Text(part.Start, part.Start + 1)} {result.Sql}";
     }
 

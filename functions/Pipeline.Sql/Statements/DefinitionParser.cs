@@ -135,7 +135,11 @@ internal sealed class DefinitionParser(SqlTokens tokens)
     }
 
     private List<SetPostgresType>? PostgresTypes() =>
-        tokens.Accept(PostgresType.ListKeywords) ? tokens.List(() => SetPostgresType.Parse(tokens.ColumnName(), tokens)) : null;
+        tokens.Accept(PostgresType.ListKeywords) ? ListedTypes(tokens) : null;
+
+    // Even an empty list says that the query was translated from that dialect.
+    private static List<SetPostgresType> ListedTypes(SqlTokens tokens) =>
+        tokens.Accept("( )") ? [] : tokens.List(() => SetPostgresType.Parse(tokens.ColumnName(), tokens));
 
     private CatalogStatement Head(bool orReplace)
     {

@@ -78,6 +78,14 @@ internal sealed partial record PostgresType
             $"CASE WHEN {condition} THEN error({SqlText.Literal($"{message} (column '{column.Name}').")}) ELSE {result} END";
     }
 
+    /// <summary>The SQL that is true for a stored value that this dialect would compare or sort wrongly; null if there is none.</summary>
+    public string? Misfit(string value) => Name switch
+    {
+        "enum" => $"{value} NOT IN ({Arguments})",
+        "char" => $"(length({value}) > {Size} OR ends_with({value}, ' '))",
+        _ => null,
+    };
+
     /// <summary>The clause of a column's definition.</summary>
     public string ToSql() => $"{Keywords} {SqlText.Literal(ToString())}";
 

@@ -71,6 +71,31 @@ public sealed class DefinitionDifferentialTests(GatewaySite site) : IAsyncLifeti
     }
 
     [Fact]
+    public async Task Column_ThatAViewComputesWith_KeepsItsType()
+    {
+        await CompareAsync("create table m (a int, b int); insert into m values (7, 1); create view scaled as select a * 1.5 as x from m");
+
+        var error = await _ours.FailsAsync("alter table m alter a type numeric(12,2)");
+
+        Assert.Contains("scaled", error.MessageText, StringComparison.Ordinal);
+        await CompareAsync("alter table m alter b type bigint", "select x::float from scaled");
+    }
+
+    [Theory]
+    [InlineData("urgent,ab", "no label of its enum")]
+    [InlineData("low,\"ab   \"", "padded, or too long for char(5)")]
+    public async Task Upload_OfAValueThatWouldCompareWrongly_IsRejected(string row, string words)
+    {
+        await CompareAsync("create type rank as enum ('low', 'high'); create table t (r rank, c char(5))");
+        await site.App.UploadAsync($"{_schema}.t", "a.csv", "r,c\nhigh,ab\n"u8.ToArray());
+        await site.App.UploadAsync($"{_schema}.t", "b.csv", System.Text.Encoding.UTF8.GetBytes($"r,c\n{row}\n"));
+
+        using var answer = await site.App.Http.PostAsync($"api/datasets/{_schema}.t/complete", null);
+
+        Assert.Contains(words, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task ForeignKeys_RejectOnlyTheStatementsThatWouldCascade()
     {
         await CompareAsync(

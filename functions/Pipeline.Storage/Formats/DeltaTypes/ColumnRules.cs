@@ -24,6 +24,11 @@ internal static partial class ColumnRules
             yield return new ColumnRule(column, $"{name} IS NULL", "no value, but the column is NOT NULL", IsNotNull: true);
         foreach (var (violation, problem) in Within(name, column.Type, column.Metadata, depth: 0))
             yield return new ColumnRule(column, violation, problem);
+        if (PostgresType.Parse(ColumnDefinition.PostgresTypeOf(column), column.SqlType) is { } type && type.Misfit(name) is { } misfit)
+        {
+            var problem = type.IsEnum ? "a value that is no label of its enum" : $"a value that is padded, or too long for {type}";
+            yield return new ColumnRule(column, $"{misfit} AND NOT regexp_matches({name}, '^psn[0-9]+-')", problem);
+        }
     }
 
     private static IEnumerable<(string Violation, string Problem)> Within(string value, JsonNode type, JsonNode? metadata, int depth)
