@@ -12,6 +12,9 @@ internal static partial class ConfidentialErrors
     /// <summary>What stands elsewhere.</summary>
     public const string Message = "The reason may quote data that has a policy, so it is kept with the job's data: where the policy allows, GET /api/jobs/{id} shows it.";
 
+    private const string PrivateMessage =
+        "The reason may quote values that are to be pseudonymised. GET /api/jobs/{id} shows it to the job's owner and to operators.";
+
     /// <summary>The error to show for a failure, or null where the task should be tried again.</summary>
     /// <param name="store">Where errors are kept that may quote data.</param>
     /// <param name="jobId">The job.</param>
@@ -31,9 +34,11 @@ internal static partial class ConfidentialErrors
     private static async Task<string?> KeepAsync(IObjectStore store, string jobId, Exception exception)
     {
         // Those are about the query, the machine or the policy itself.
-        if (DataFlow.Current is not { IsConfidential: true } || exception is DataPolicyException or SpecException or SqlException
-            or SqlMemoryException or SqlTimeoutException or SqlBusyException or OperationCanceledException)
+        if (exception is DataPolicyException or SpecException or SqlException or SqlMemoryException or SqlTimeoutException
+            or SqlBusyException or OperationCanceledException)
             return null;
+        var hasPolicy = DataFlow.Current is { IsConfidential: true };
+        if (!hasPolicy && !await MayQuoteRealValuesAsync(store, jobId, exception)) return null;
         // Of files that cannot be reached, only the folders of their partitions have values.
         if (exception is StorageException { MayHeal: true })
             return PartitionValue().Replace(exception.Message, "=…");
@@ -45,13 +50,19 @@ internal static partial class ConfidentialErrors
         {
             // The store is what failed: then the reason is lost, and not told to others.
         }
-        return Message;
+        return hasPolicy ? Message : PrivateMessage;
     }
+
+    private static async Task<bool> MayQuoteRealValuesAsync(IObjectStore store, string jobId, Exception exception) =>
+        exception is SqlExecutionException && await JobDataAccess.IsPrivateAsync(store, jobId, CancellationToken.None);
 
     /// <summary>A job with its error as the store has it.</summary>
     public static async Task<JobView> ShowAsync(IObjectStore store, JobView job, CancellationToken cancellationToken)
     {
-        if (job.Error is not { Message: Message } error)
+        if (job.Error is not { Message: Message or PrivateMessage } error)
+            return job;
+        var isOfOther = Caller.Current is { } caller && !caller.Has(Role.Operator) && caller.Name != job.Owner;
+        if (isOfOther && await JobDataAccess.IsPrivateAsync(store, job.Id, cancellationToken))
             return job;
         try
         {

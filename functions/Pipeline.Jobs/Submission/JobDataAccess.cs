@@ -17,6 +17,10 @@ internal sealed class JobDataAccess(JobService jobs, IObjectStore store)
     /// <summary>The file that marks a job as private, even after its table is renamed or dropped. It holds the owner's name.</summary>
     public static string MarkerOf(string jobId) => $"{jobId}/private";
 
+    /// <summary>Whether a job has been marked.</summary>
+    public static async Task<bool> IsPrivateAsync(IObjectStore store, string jobId, CancellationToken ct) =>
+        await store.FindAsync(JobFiles.Container, MarkerOf(jobId), ct) is not null;
+
     /// <summary>Marks a job that is being admitted, if it is private.</summary>
     public async Task MarkAsync(string jobId, JobSpec spec, CancellationToken ct)
     {

@@ -32,6 +32,23 @@ public sealed class JobDataAccessTests(TeamApp app) : IClassFixture<TeamApp>
         await app.SendAsync("reader", "GET jobs/insert/spec", Forbidden);
     }
 
+    [Theory]
+    [InlineData("inserting", "insert into inserting select e, e::int from (select '{0}' e)")]
+    [InlineData("updating", "update updating set n = ('{0}' || n)::int")]
+    public async Task Error_OfAJobThatWritesPseudonyms_ShowsRealValuesOnlyToItsOwner(string table, string sql)
+    {
+        await app.RunAsync("submitter", $"create table {table} as select 'a' email, 1 n");
+        await app.CliAsync("operator", "datasets", "pseudonyms", table, "email");
+        var query = sql.Replace("{0}", Email, StringComparison.Ordinal);
+        await app.SendAsync("submitter", $"POST jobs?id={table}", Accepted, $$"""{ "kind": "batch", "name": "j", "query": "{{query}}" }""");
+
+        var own = await Poll.UntilAsync(() => app.SendAsync("submitter", $"GET jobs/{table}", OK), job => job.Contains("\"Failed\""));
+
+        Assert.Contains(Email, own, StringComparison.Ordinal);
+        Assert.DoesNotContain(Email, await app.SendAsync("reader", "GET jobs", OK), StringComparison.Ordinal);
+        Assert.DoesNotContain(Email, await app.SendAsync("reader", $"GET jobs/{table}", OK), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Result_ThatIsADatasetsRows_GivesAReaderOnlyTheFirst()
     {

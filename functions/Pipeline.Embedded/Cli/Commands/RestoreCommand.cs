@@ -45,8 +45,10 @@ internal sealed class RestoreCommand : Verb
             await RestoreAsync(root, async staging =>
             {
                 BackupArchive.Extract(zip, manifest, staging, ct);
+                var store = new DirectoryObjectStore(Path.Combine(staging, FolderSnapshot.Store));
+                if (manifest.Summarize(file, root).PseudonymKeys == BackupSummary.Excluded) await PseudonymKeys.MarkMissingAsync(store, ct);
                 if (!manifest.HasEventHubs() || EventHubsSettings.HasConnection(settings, EventHubServices.ConnectionName))
-                    paused = await ShuffledStreams.PauseAsync(new DirectoryObjectStore(Path.Combine(staging, FolderSnapshot.Store)), ct);
+                    paused = await ShuffledStreams.PauseAsync(store, ct);
                 if (account is not null && await account.MoveAsync(staging, ct) is { } moved) jobs = BackupCommand.Describe(moved);
             });
         }
@@ -69,9 +71,9 @@ internal sealed class RestoreCommand : Verb
         BackupCommand.Answer(context, summary, $"Restored {file} to {target}", summary.PseudonymKeys switch
         {
             BackupSummary.Included => "Pseudonym keys were restored. Repeat every 'pseudonym forget' since the backup.",
-            BackupSummary.Excluded => "The backup has no pseudonym keys. Before the first start, copy "
+            BackupSummary.Excluded => "The backup has no pseudonym keys. Copy "
                 + $"{PseudonymKeys.Container} from the original app's store. "
-                + "Without it, new rows get different pseudonyms, and 'subject forget' cannot find the restored ones.",
+                + "Until then, nothing is pseudonymised, and 'subject forget' fails.",
             _ => "The app had no pseudonym keys.",
         }, jobs, paused.Count == 0 ? null
             : $"Paused, because their shuffle hub is not restored and may have later messages: {string.Join(", ", paused)}. "

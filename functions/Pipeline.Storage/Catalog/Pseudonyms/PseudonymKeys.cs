@@ -22,6 +22,7 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
     internal const string ReferenceSetting = "PipelinePseudonymKeyReference";
 
     private const string RingFile = "ring";
+    private const string MissingFile = "missing";
     private const int LeastSecret = 32;
 
     private static readonly TimeSpan s_keptFor = TimeSpan.FromSeconds(2);
@@ -49,9 +50,17 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
     }
 
     /// <summary>The pseudonyms of a value in all generations; none if the app has no keys.</summary>
-    internal async Task<IReadOnlyList<string>> FindAllAsync(string value, CancellationToken cancellationToken) =>
-        _known is null && await store.FindAsync(Container, RingFile, cancellationToken) is null
-            ? [] : (await GetAsync(cancellationToken)).InAllGenerations(value);
+    internal async Task<IReadOnlyList<string>> FindAllAsync(string value, CancellationToken cancellationToken)
+    {
+        if (_known is not null || await store.FindAsync(Container, RingFile, cancellationToken) is not null)
+            return (await GetAsync(cancellationToken)).InAllGenerations(value);
+        await EnsureNoneIsMissingAsync(cancellationToken);
+        return [];
+    }
+
+    /// <summary>Notes in a restored store that its keys were left behind, so that no new ones take their place unnoticed.</summary>
+    internal static Task MarkMissingAsync(IObjectStore restored, CancellationToken cancellationToken) =>
+        restored.WriteAsync(Container, MissingFile, new MemoryStream(), WriteCondition.None, cancellationToken);
 
     /// <summary>Checks the secret, and that it opens the ring if there is one.</summary>
     /// <exception cref="StorageException">It does not.</exception>
@@ -86,8 +95,17 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
     /// <inheritdoc/>
     public void Dispose() => _gate.Dispose();
 
+    private async Task EnsureNoneIsMissingAsync(CancellationToken cancellationToken)
+    {
+        if (await store.FindAsync(Container, MissingFile, cancellationToken) is null) return;
+        throw new StorageException($"The app was restored without its pseudonym keys. Copy '{RingFile}' from the original app's container "
+            + $"'{Container}' into this one's. If it is lost, delete '{MissingFile}' there: new rows then get other pseudonyms, and "
+            + "'subject forget' cannot find the restored ones.");
+    }
+
     private async Task<Known> MakeAsync(long at, CancellationToken cancellationToken)
     {
+        await EnsureNoneIsMissingAsync(cancellationToken);
         var made = PseudonymRing.Create();
         try
         {

@@ -170,7 +170,7 @@ internal sealed class Steps(string lake)
         return Upload(name, $"{number}.csv", $"r{number}", now => Deliver(now, name, number));
     }
 
-    /// <summary>Uploads an edition of a file. That changes nothing if the table has its row, and otherwise replaces the file's row.</summary>
+    /// <summary>Uploads an edition of a file. It replaces the file's row, unless the table has that edition.</summary>
     public Step Deliver(string name, string file, int edition)
     {
         var id = $"{file}.{edition}";
