@@ -65,7 +65,7 @@ public sealed class StandingExportTests(SharedCluster shared) : IClassFixture<Sh
 
         var users = _cluster.Hosts[0].Services.GetRequiredService<UserKeys>();
         var (anna, ben) = (await users.AddAsync("anna", "analyst", null, default), await users.AddAsync("ben", "analyst", null, default));
-        await _session.RunAsync("grant select on sales to anna");
+        await _session.RunAsync("grant select on sales to anna", "grant select on totals to anna");
         _cluster.Clock.Advance(UserStore.KeptFor);
         // The schedule's file has the rows of a version from before the grant.
         Assert.Equal(
