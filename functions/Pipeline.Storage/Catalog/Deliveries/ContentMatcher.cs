@@ -80,7 +80,8 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         if (_allowsDuplicates) return moves;
         var byContent = ByContent(_records.Values);
         var pairs = files.Where(IsNew)
-            .SelectMany(file => KeysOf(file).SelectMany(key => byContent[key]), (file, old) => (New: file, Old: old)).ToList();
+            .SelectMany(file => KeysOf(file).SelectMany(key => byContent[key]), (file, old) => (New: file, Old: old))
+            .Where(pair => MayBeMoveOf(pair.New, pair.Old)).ToList();
         var gone = await FindGoneAsync(pairs.Select(pair => pair.Old), ct);
         var moved = new HashSet<string>();
         foreach (var (file, old) in pairs.Where(pair => gone.Contains(pair.Old) || IsCompressed(pair.Old, pair.New)))
@@ -156,6 +157,10 @@ internal sealed class ContentMatcher(DeltaSnapshot table, Func<FileRecord, Task<
         Packed.Is(RowOrigins.AsUploaded(file.Name), out var inner) && inner == original.ShownName() && original.Bytes == 0;
 
     private bool IsNew(Delivery file) => Classify(table, file) == DeliveryKind.New;
+
+    // Two large Parquet files may differ although their footers do not. So unless the file is read in place, its name must agree too.
+    private bool MayBeMoveOf(Delivery file, FileRecord old) => !file.IsParquet || ContentHash.IsExact(file.File) || IsDataFile(old)
+        || Path.GetFileName(file.Name) == Path.GetFileName(old.Name) || ArchiveNames.MayBeArchiveOf(file.Name, old.Name);
 
     // Whether the delivered blob itself is one of the table's files.
     private bool IsDataFile(FileRecord file) =>

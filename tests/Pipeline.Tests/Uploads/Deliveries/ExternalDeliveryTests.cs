@@ -131,6 +131,21 @@ public sealed class ExternalDeliveryTests(SharedCluster shared) : IClassFixture<
         }
     }
 
+    [Theory]
+    [InlineData("renamed", "tuesday.parquet", "not loaded")]
+    [InlineData("archived", "2026/monday.parquet", "loaded")]
+    public async Task LargeParquetFile_WithTheFooterOfOneThatIsGone_IsMovedOnlyUnderItsName(string table, string name, string state)
+    {
+        using var duck = new DuckDb();
+        duck.Write("select hash(range) as n from range(200000)", PathOf(table, "monday.parquet"));
+        await _session.RunAsync($"create table {table} (n ubigint)", $"copy into {table} from 'lake:{table}'");
+
+        File.Move(PathOf(table, "monday.parquet"), PathOf(table, name));
+
+        Assert.Equal("200000", await _session.RunAsync($"copy into {table} from 'lake:{table}'", $"select count(*) from {table}"));
+        Assert.Contains($"{name}:{state}", await new DeliveryFolder(shared.Cluster, table).StatesAsync(), StringComparison.Ordinal);
+    }
+
     private void Write(string folder, string file, string content) => File.WriteAllText(PathOf(folder, file), content);
 
     private string PathOf(string folder, string file)
