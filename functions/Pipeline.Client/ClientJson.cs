@@ -27,6 +27,7 @@ namespace Pipeline.Client;
 [JsonSerializable(typeof(TablePreview))]
 [JsonSerializable(typeof(StreamList))]
 [JsonSerializable(typeof(HubList))]
+[JsonSerializable(typeof(HubSourceList))]
 [JsonSerializable(typeof(StreamStateView))]
 [JsonSerializable(typeof(StreamWindowsView))]
 [JsonSerializable(typeof(StreamAlerts))]

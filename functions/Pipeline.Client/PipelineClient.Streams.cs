@@ -124,5 +124,9 @@ public partial class PipelineClient
     public Task DeleteHubAsync(string name, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Delete, $"api/hubs/{Segment(name, "hub name")}", null, cancellationToken);
 
+    /// <summary>Lists the sources and streams that read a hub.</summary>
+    internal Task<HubSourceList> ListHubSourcesAsync(string name, CancellationToken cancellationToken) => SendAsync(
+        HttpMethod.Get, $"api/hubs/{Segment(name, "hub name")}/sources", null, ClientJson.Default.HubSourceList, cancellationToken);
+
     private string StreamPath(string name) => $"api/streams/{Segment(name, "stream name")}";
 }

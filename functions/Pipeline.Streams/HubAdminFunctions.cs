@@ -20,6 +20,15 @@ public sealed class HubAdminFunctions(HubService hubs)
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/hubs")] HttpRequest request,
         CancellationToken cancellationToken) => Responses.Ok(await hubs.ListAsync(cancellationToken));
 
+    /// <summary>Lists the sources and streams that read a hub, with the format, columns and keys that they expect.</summary>
+    [Function("ListHubSources")]
+    [RequiresRole(Role.Reader)]
+    [Answers(200, typeof(HubSourceList))]
+    public async Task<IActionResult> ListSourcesAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/hubs/{name}/sources")] HttpRequest request,
+        string name,
+        CancellationToken cancellationToken) => Responses.Ok(await hubs.ListSourcesAsync(name, cancellationToken));
+
     /// <summary>Creates a hub in the local runtime: 201, or 200 if it exists.</summary>
     [Function("PutHub")]
     [RequiresRole(Role.Operator)]

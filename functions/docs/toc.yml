@@ -70,6 +70,8 @@
       href: guides/change-data-capture.md
     - name: Read and write Kafka topics
       href: guides/kafka.md
+    - name: Send a file as events
+      href: guides/send-events.md
     - name: Change and troubleshoot a stream
       href: guides/manage-streams.md
   - name: Train models

@@ -7,7 +7,8 @@ namespace Pipeline.Streams;
 internal sealed class EventIntake
 {
     // Event Hubs takes no larger ones; other hubs might.
-    private const int MaxEventBytes = 1024 * 1024;
+    /// <summary>The size of the largest event that is read.</summary>
+    public const int MaxEventBytes = 1024 * 1024;
 
     private readonly EventDecoder _decoder;
     private readonly EventProperties _properties;

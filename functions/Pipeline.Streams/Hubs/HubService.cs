@@ -65,6 +65,10 @@ public sealed class HubService
         return true;
     }
 
+    /// <inheritdoc cref="HubPosts.ListSourcesAsync"/>
+    internal async Task<HubSourceList> ListSourcesAsync(string name, CancellationToken ct) =>
+        await Posts.ListSourcesAsync(Resolve(name), (await _streams.ReadAllAsync(ct)).Definitions, ct);
+
     /// <summary>The name of a hub that streams can read, in its own case.</summary>
     /// <exception cref="NotFoundException">There is no such hub.</exception>
     internal string Resolve(string name) =>

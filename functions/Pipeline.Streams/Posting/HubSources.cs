@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -6,7 +7,8 @@ namespace Pipeline.Streams;
 /// <summary>A source, as a post to its hub must know it.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Key">Its partition key; null for none.</param>
-internal sealed record HubSource(string Name, DeclaredKey? Key);
+/// <param name="Spec">The spec of a stream that only reads it.</param>
+internal sealed record HubSource(string Name, DeclaredKey? Key, JsonElement Spec);
 
 /// <summary>
 /// Knows the sources of each hub. Listing them opens every view, so a request only looks at a marker that their statements rewrite.
@@ -46,8 +48,8 @@ internal sealed class HubSources(PartStore parts, IObjectStore store, TimeProvid
 
     private static HubSource SourceOf(string name, StreamPart source)
     {
-        var spec = StreamSpecReader.Read(SpecReader.Open(SourcePlanner.SpecOf(source.ReadOptions()), []), hubs: null);
-        return new HubSource(name, DeclaredKey.Of($"source '{name}'", spec));
+        var spec = SourcePlanner.SpecOf(source.ReadOptions());
+        return new HubSource(name, DeclaredKey.Of($"source '{name}'", StreamSpecReader.Read(SpecReader.Open(spec, []), hubs: null)), spec);
     }
 
     private Listing? Current(ObjectInfo? marker) =>

@@ -39,49 +39,64 @@ internal sealed record DeclaredKey(string Owner, IReadOnlyList<StreamColumn> Col
     /// <summary>Whether one of its columns is the partition key that the sender has given an event.</summary>
     public bool IsChosenBySender { get; private init; }
 
-    private string Fields => string.Join(", ", _parts.Select(part => FieldOf(part.Column)));
+    /// <summary>Its fields, as messages list them.</summary>
+    public string Fields => string.Join(", ", _parts.Select(part => FieldOf(part.Column)));
+
+    /// <summary>Where its values are in an event, in their order in the key.</summary>
+    public IEnumerable<IReadOnlyList<string>> Paths => _parts.Select(part => part.Column.Path);
 
     /// <summary>That of a spec; null if it has none, or cannot read JSON.</summary>
-    public static DeclaredKey? Of(string owner, StreamSpec spec)
+    public static DeclaredKey? Of(string owner, StreamSpec spec) => spec.Format.IsCsv ? null : Of(owner, spec, spec.PartitionKey);
+
+    /// <summary>The key that some columns of a spec make; null for no columns.</summary>
+    public static DeclaredKey? Of(string owner, StreamSpec spec, IReadOnlyList<string> columns)
     {
-        if (spec.PartitionKey.Count == 0 || spec.Format.IsCsv) return null;
+        if (columns.Count == 0) return null;
         // Posted events have no other properties, so those are null in all of them.
         return new DeclaredKey(owner, [.. spec.Columns.Where(column => IsInKey(column.Name))], spec.Format.IsDebezium)
         {
             IsChosenBySender = spec.Properties.Any(property => IsInKey(property.Key) && property.Value == EventProperties.PartitionKey),
         };
 
-        bool IsInKey(string column) => spec.PartitionKey.Contains(column, StringComparer.OrdinalIgnoreCase);
+        bool IsInKey(string column) => columns.Contains(column, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>The key that keeps the promises of all who read a hub; null if there is none to keep.</summary>
     /// <param name="declared">What they declare.</param>
     /// <param name="field">The field that the request names; empty for none.</param>
+    /// <param name="option">What names that field, for messages.</param>
     /// <exception cref="SpecException">The field would split a declared key, or they disagree.</exception>
-    public static IPostedKey? Choose(IReadOnlyList<DeclaredKey> declared, string field)
+    public static IPostedKey? Choose(IReadOnlyList<DeclaredKey> declared, string field, string option = "?partitionKey")
     {
-        if (field.Length > 0) return ChooseField([.. declared.Where(key => !key.IsChosenBySender)], field);
+        if (field.Length > 0) return ChooseField([.. declared.Where(key => !key.IsChosenBySender)], field, option);
         if (declared.FirstOrDefault(key => key.IsChosenBySender) is { } open)
-            throw PostedEvents.Invalid($"The {open.Owner} reads each event's partition key. Name its field with ?partitionKey=FIELD.");
+            throw PostedEvents.Invalid($"The {open.Owner} reads each event's partition key. Name its field with {option}.");
         if (declared is not [var first, ..]) return null;
         return declared.FirstOrDefault(key => !key.IsSameAs(first)) is not { } other ? first : throw PostedEvents.Invalid(
             $"The {first.Owner} has the partition key ({first.Describe()}), but the {other.Owner} has ({other.Describe()}). "
-            + "Give both the same partition key or remove one, or name a field of both with ?partitionKey=FIELD.");
+            + $"Give both the same partition key or remove one, or name a field of both with {option}.");
     }
 
     public string Of(JsonElement body, int number)
     {
         var row = IsDebezium ? ChangedRow(body) : body;
-        var key = string.Join('|', _parts.Select(part => TextOf(part.Column.Path.Aggregate(row, RowChanges.Field), part.Type)));
+        return Of([.. Paths.Select(path => TextOf(path.Aggregate(row, RowChanges.Field)))]);
+    }
+
+    /// <summary>The key of an event, given the text of its value at each of the <see cref="Paths"/>. It overwrites them.</summary>
+    public string Of(Span<string> values)
+    {
+        for (var i = 0; i < values.Length; i++) values[i] = Spell(values[i], _parts[i].Type);
+        var key = string.Join('|', values);
         return key.Length <= EventHubSender.LongestPartitionKey ? key
             : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
     }
 
-    private static IPostedKey ChooseField(List<DeclaredKey> declared, string field)
+    private static IPostedKey ChooseField(List<DeclaredKey> declared, string field, string option)
     {
         if (declared.Count == 0) return new RequestedKey(field);
         var parts = declared.ConvertAll(key => key.Only(field) ?? throw PostedEvents.Invalid(
-            $"The {key.Owner} has the partition key ({key.Fields}), which '{field}' would split. Remove ?partitionKey."));
+            $"The {key.Owner} has the partition key ({key.Fields}), which '{field}' would split. Remove {option}."));
         // Sources that read the field with different types agree on its text.
         return parts.TrueForAll(parts[0].IsSameAs) ? parts[0] : new RequestedKey(field);
     }
@@ -94,25 +109,28 @@ internal sealed record DeclaredKey(string Owner, IReadOnlyList<StreamColumn> Col
         return RowChanges.Field(change, "after") is { ValueKind: JsonValueKind.Object } after ? after : RowChanges.Field(change, "before");
     }
 
-    // 7, 7.0 and "7" are one value of a BIGINT. Its key is the usual spelling, which other senders use too.
-    private static string TextOf(JsonElement value, EventColumnType type)
+    private static string TextOf(JsonElement value) => value.ValueKind switch
     {
-        if (value.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined) return "";
-        var text = value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText();
-        return type switch
-        {
-            EventColumnType.BigInt when EventValues.TryWhole(Encoding.UTF8.GetBytes(text), out var whole) =>
-                whole.ToString(CultureInfo.InvariantCulture),
-            EventColumnType.Decimal when decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var exact) =>
-                exact.ToString("0.############################", CultureInfo.InvariantCulture),
-            EventColumnType.Double or EventColumnType.Decimal when double.TryParse(text, CultureInfo.InvariantCulture, out var number) =>
-                (number + 0.0).ToString(CultureInfo.InvariantCulture),
-            EventColumnType.Timestamp when Encoding.UTF8.GetBytes(text) is var time
-                && (EventValues.TryTimestamp(time, out var micros) || EpochTime.TryRead(time, out micros, out _)) =>
-                micros.ToString(CultureInfo.InvariantCulture),
-            _ => text,
-        };
-    }
+        JsonValueKind.Null or JsonValueKind.Undefined => "",
+        JsonValueKind.String => value.GetString()!,
+        _ => value.GetRawText(),
+    };
+
+    // 7, 7.0 and "7" are one value of a BIGINT. Its key is the usual spelling, which other senders use too.
+    private static string Spell(string text, EventColumnType type) => type switch
+    {
+        EventColumnType.BigInt when EventValues.TryWhole(Encoding.UTF8.GetBytes(text), out var whole) =>
+            whole.ToString(CultureInfo.InvariantCulture),
+        EventColumnType.Boolean when bool.TryParse(text, out var truth) => truth ? "true" : "false",
+        EventColumnType.Decimal when decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var exact) =>
+            exact.ToString("0.############################", CultureInfo.InvariantCulture),
+        EventColumnType.Double or EventColumnType.Decimal when double.TryParse(text, CultureInfo.InvariantCulture, out var number) =>
+            (number + 0.0).ToString(CultureInfo.InvariantCulture),
+        EventColumnType.Timestamp when Encoding.UTF8.GetBytes(text) is var time
+            && (EventValues.TryTimestamp(time, out var micros) || EpochTime.TryRead(time, out micros, out _)) =>
+            micros.ToString(CultureInfo.InvariantCulture),
+        _ => text,
+    };
 
     private DeclaredKey? Only(string field) =>
         Columns.FirstOrDefault(column => FieldOf(column).Equals(field, StringComparison.OrdinalIgnoreCase)) is { } named

@@ -70,8 +70,7 @@ public sealed class DirectSenderTests : IDisposable
         var encoding = Encoding.GetEncoding(name);
         byte[] bytes = [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes(text)];
 
-        var events = await EventLines.ReadAsync(new MemoryStream(bytes), "f", isCsv: false, new EventFields(null, null), default)
-            .ToListAsync();
+        var events = await SendingTests.Lines(new MemoryStream(bytes)).ToListAsync();
 
         Assert.Equal(
             text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), events.Select(one => Encoding.UTF8.GetString(one.Body.Span)));

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Time.Testing;
-using Pipeline.Embedded.Cli;
 using Pipeline.Embedded.Cli.Sending;
+using Pipeline.Streams;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Sinks;
 
@@ -25,16 +25,6 @@ public sealed class SendingTests : IDisposable
         expected,
         HubConnection.OfDeployment(url is null ? null : new Uri(url), _ => "hubs.example")
             ?["EventHubsConnection__fullyQualifiedNamespace"]);
-
-    [Fact]
-    public async Task Query_DeeplyNestedJsonFile_IsRejected()
-    {
-        await File.WriteAllTextAsync(_folder["a.json"], Nested.Objects(30_000));
-
-        var events = EventQuery.ReadAsync([_folder["a.json"]], "a.json", "from input", new EventFields(null, null), default);
-
-        Assert.Contains(Nested.Error, (await Assert.ThrowsAsync<CliException>(async () => await events.ToListAsync())).Message);
-    }
 
     [Fact]
     public void Trades_TheSameSeed_AreTheSameToTheByte()
@@ -71,74 +61,6 @@ public sealed class SendingTests : IDisposable
     }
 
     [Fact]
-    public async Task Lines_OfJson_AreSentAsTheyAreWithKeyAndTime()
-    {
-        var events = await LinesAsync("{\"a\": 1, \"user\": {\"id\": 5}, \"at\": \"2026-01-31T10:00:00Z\"}\n\n{\"at\":1769853600000}\n", csv: false, new EventFields("user.id", "at"));
-
-        Assert.Equal(["{\"a\": 1, \"user\": {\"id\": 5}, \"at\": \"2026-01-31T10:00:00Z\"}", "{\"at\":1769853600000}"], events.Select(Text));
-        Assert.Equal(["5", null], events.Select(e => e.Key));
-        Assert.All(events, e => Assert.Equal(s_start.AddMinutes(30), e.Time));
-    }
-
-    [Fact]
-    public async Task Lines_OfCsv_AreRecordsBelowAHeader()
-    {
-        var events = await LinesAsync("id,name,at\n1,\"a, \"\"b\"\"\",2026-01-31\n2,\"two\nlines\",2026-02-01\n", csv: true, new EventFields("name", "at"));
-
-        Assert.Equal(["1,\"a, \"\"b\"\"\",2026-01-31", "2,\"two\nlines\",2026-02-01"], events.Select(Text));
-        Assert.Equal(["a, \"b\"", "two\nlines"], events.Select(e => e.Key));
-        Assert.Equal([31, 1], events.Select(e => e.Time!.Value.Day));
-    }
-
-    [Theory]
-    [InlineData(',')]
-    [InlineData(';')]
-    public async Task Lines_OfCsvWithInchMarks_AreARecordEach(char separator)
-    {
-        var text = "name,id\nframe 7\" oak,1\nlamp,2\npipe 12\",3\n5\",\"4\n5\"\n".Replace(',', separator);
-
-        var events = await LinesAsync(text, csv: true, new EventFields("id", null));
-
-        Assert.Equal(["1", "2", "3", "4\n5"], events.Select(e => e.Key));
-    }
-
-    [Theory]
-    [InlineData("{\"a\":", false, "Event 1 of f is not JSON")]
-    [InlineData("{\"a\":1}", false, "Event 1 of f has no 'at'")]
-    [InlineData("{\"at\":\"yesterday\"}", false, "Event 1 of f has 'yesterday' as its 'at', which is not a time")]
-    [InlineData("x,b\n1,2", true, "f has no column 'at' in its header. Known: b, x.")]
-    public async Task Lines_ThatLackWhatIsAskedFor_AreNamed(string text, bool csv, string message)
-    {
-        var e = await Assert.ThrowsAsync<CliException>(() => LinesAsync(text, csv, new EventFields(null, "at")));
-
-        Assert.Contains(message, e.Message, StringComparison.Ordinal);
-        Assert.Equal(ExitCode.InvalidInput, e.Fault.ExitCode);
-    }
-
-    [Fact]
-    public async Task Query_OverParquet_GivesAnObjectARow()
-    {
-        var file = _folder["flights.parquet"];
-        using (var duck = new DuckDb()) duck.Write("SELECT 'JFK' AS origin, i AS delay, TIMESTAMP '2026-01-31 10:00:00' AS date FROM range(3) t(i)", file);
-
-        var events = await EventQuery.ReadAsync([file], "flights.parquet", "SELECT origin, delay, date + to_minutes(delay) AS arrived FROM input WHERE delay > 0 ORDER BY delay DESC", new EventFields("origin", "arrived"), default).ToListAsync();
-
-        Assert.Equal(["{\"origin\":\"JFK\",\"delay\":2,\"arrived\":\"2026-01-31 10:02:00\"}", "{\"origin\":\"JFK\",\"delay\":1,\"arrived\":\"2026-01-31 10:01:00\"}"], events.Select(Text));
-        Assert.Equal(("JFK", s_start.AddMinutes(32)), (events[0].Key, events[0].Time));
-    }
-
-    [Fact]
-    public async Task Query_ThatIsWrong_SaysWhy()
-    {
-        var file = _folder["a.csv"];
-        await File.WriteAllTextAsync(file, "x\n1\n");
-
-        var e = await Assert.ThrowsAsync<CliException>(async () => await EventQuery.ReadAsync([file], "a.csv", "SELECT y FROM input", new EventFields(null, null), default).ToListAsync());
-
-        Assert.Contains("Cannot read a.csv: Binder Error", e.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Pacer_AtARate_NeitherRunsAheadNorFallsBehind()
     {
         var time = new HurriedTime();
@@ -171,7 +93,7 @@ public sealed class SendingTests : IDisposable
     public async Task Pacer_InputThatStaysOpen_SendsWhatHasArrived()
     {
         var (pipe, time) = (new System.IO.Pipelines.Pipe(), new FakeTimeProvider());
-        var events = EventLines.ReadAsync(pipe.Reader.AsStream(), "standard input", isCsv: false, new EventFields(null, null), default);
+        var events = Lines(pipe.Reader.AsStream());
         await using var batches = new Pacer(time, null, null).BatchesAsync(events, default).GetAsyncEnumerator();
         await pipe.Writer.WriteAsync("1\n2\n3"u8.ToArray());
 
@@ -193,7 +115,7 @@ public sealed class SendingTests : IDisposable
     {
         var pipe = new System.IO.Pipelines.Pipe();
         await pipe.Writer.WriteAsync("{}\n{}\n"u8.ToArray());
-        var events = EventLines.ReadAsync(pipe.Reader.AsStream(), "standard input", isCsv: false, new EventFields(null, null), default);
+        var events = Lines(pipe.Reader.AsStream());
 
         Assert.Equal(2, (await new Pacer(new HurriedTime(), null, null).BatchesAsync(events, default).FirstAsync()).Count);
     }
@@ -237,10 +159,10 @@ public sealed class SendingTests : IDisposable
         Assert.Contains("--connection", run.Error, StringComparison.Ordinal);
     }
 
-    private static string Text(EventToSend one) => Encoding.UTF8.GetString(one.Body.Span);
+    internal static IAsyncEnumerable<EventToSend> Lines(Stream input) =>
+        RawEvents.ReadAsync(input, "standard input", new HubReaders([]), new EventFields(null, null, StreamFormat.Json, []), default);
 
-    private static async Task<List<EventToSend>> LinesAsync(string text, bool csv, EventFields fields) =>
-        await EventLines.ReadAsync(CliRun.Text(text), "f", csv, fields, default).ToListAsync();
+    private static string Text(EventToSend one) => Encoding.UTF8.GetString(one.Body.Span);
 
     private static IAsyncEnumerable<EventToSend> Numbered(int count) => Enumerable.Range(0, count).Select(i => new EventToSend(new byte[] { (byte)i }, null)).ToAsyncEnumerable();
 }

@@ -60,7 +60,7 @@ public sealed class SourceColumnTests : StreamingApp
         var spec = App.Write(
             "s.json", """{ "name": "s", "hub": "events", "columns": { "n": "BIGINT" }, "query": "select n from events" }""");
 
-        var run = await App.TryAsync("run", spec, "--events", App.Write("bad.jsonl", """{"n": "one"}"""));
+        var run = await App.TryAsync("run", spec, "--events", App.Write("bad.jsonl", """{"n": "one"}"""), "--raw");
 
         Assert.True(run.ExitCode != 0 && run.Error.Contains("No event could be read", StringComparison.Ordinal), run.Error);
     }

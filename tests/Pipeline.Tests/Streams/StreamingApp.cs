@@ -6,7 +6,7 @@ namespace Pipeline.Tests.Streams;
 public abstract class StreamingApp : GovernedApp
 {
     private protected Task<string> SendAsync(params string[] events) =>
-        App.RunAsync("send", "events", App.Write("events.jsonl", string.Join('\n', events)));
+        App.RunAsync("send", "events", App.Write("events.jsonl", string.Join('\n', events)), "--raw");
 
     private protected async Task<string> NoticesAsync(string sql)
     {

@@ -1,21 +1,19 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using Azure.Messaging.EventHubs;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Sending;
-using Pipeline.Storage;
 using Pipeline.Streams;
 
 namespace Pipeline.Embedded.Cli.Commands;
 
 /// <summary>The options that say which events are sent, from files or made up, and how fast.</summary>
 /// <param name="file">What names the file on the command line.</param>
-internal sealed class EventOptions(string file)
+/// <param name="table">The verb's options for what a file does not say.</param>
+internal sealed class EventOptions(string file, TableOptions table)
 {
     private static readonly string[] Generators = ["trades", "orders"];
-    private static readonly string[] TextExtensions = [".json", ".jsonl", ".ndjson", ".csv", ".tsv"];
 
     private readonly Option<string?> _generate = new("--generate")
     {
@@ -25,14 +23,19 @@ internal sealed class EventOptions(string file)
     private readonly Option<double?> _rate = Positive("--rate", "N", "Maximum events per second [default: unlimited]");
     private readonly Option<double?> _speed = Positive("--speed", "X", "Replay at X times the original speed, using --time");
     private readonly Option<string?> _time = new("--time") { Description = "Field that holds the event time", HelpName = "FIELD" };
-    private readonly Option<string?> _key = new("--partition-key") { Description = "Field to use as the partition key [default with --generate: symbol]", HelpName = "FIELD" };
+    private readonly Option<string?> _key = new("--partition-key")
+    {
+        Description = "Field to use as the partition key [default: the key of the hub's sources; with --generate: symbol]",
+        HelpName = "FIELD",
+    };
+    private readonly Option<bool> _raw = new("--raw") { Description = "Send each line as it is, even if the hub's sources cannot read it" };
     private readonly Option<string?> _query = new("--query") { Description = "Send the result of this SQL query, which reads the files as table 'input'", HelpName = "SQL" };
     private readonly Option<int?> _count = CommonArguments.Number("--count", "N", "Maximum number of events", 1, int.MaxValue);
     private readonly Option<int?> _seed = CommonArguments.Number(
         "--seed", "S", "Random seed for generated events [default: 1]", 0, int.MaxValue);
     private readonly Option<string?> _start = new("--start") { Description = "Time of the first generated event [default: now]", HelpName = "TIME" };
 
-    private Option[] All => [_generate, _count, _seed, _rate, _speed, _time, _key, _query, _start];
+    private Option[] All => [_generate, _count, _seed, _rate, _speed, _time, _key, _query, _raw, _start];
 
     /// <summary>Gives them to a verb.</summary>
     /// <param name="verb">The verb.</param>
@@ -50,24 +53,62 @@ internal sealed class EventOptions(string file)
     /// <summary>One of them that is given, or null.</summary>
     public Option? Given(ParseResult parsed) => All.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false });
 
-    /// <summary>The events that the options ask for.</summary>
+    /// <summary>Checks the options, before anything is connected to.</summary>
     /// <param name="context">The verb.</param>
     /// <param name="parsed">The options' values.</param>
-    /// <param name="path">The file, or <c>-</c>; null where they are made up.</param>
-    public IAsyncEnumerable<EventToSend> Read(CliContext context, ParseResult parsed, string? path)
+    /// <param name="path">The file, or <c>-</c>; null where the events are made up.</param>
+    /// <returns>What sends the events to a hub at the pace that the options ask for, and shows how far it is.</returns>
+    public Func<string, HubConnection, Task<SendOutcome>> Read(CliContext context, ParseResult parsed, string? path)
     {
         if (parsed.GetValue<string?>("--key") is not null && context.Settings.Url is null)
             throw new CliException(CliFault.Usage("--key is the access key for the app at --url.", "To set the partition key of events, use --partition-key FIELD."));
-        var events = Source(context, parsed, path);
-        return parsed.GetValue(_count) is { } count ? events.Take(count) : events;
+        var what = parsed.GetValue(_generate);
+        if ((path is null) == (what is null))
+            throw new CliException(CliFault.Usage(path is null
+                ? $"Nothing to send: specify {file} (- for standard input) or --generate trades."
+                : $"{file} and --generate cannot be combined."));
+        if (what is not null)
+        {
+            var generated = Generated(context, parsed, what);
+            return (hub, hubs) => SendAsync(context, parsed, hub, generated, hubs.Sender);
+        }
+
+        var options = ReadFileOptions(context, parsed, path!);
+        return (hub, hubs) => SendFileAsync(context, parsed, hub, options, hubs);
     }
 
-    /// <summary>Sends the events at the pace that the options ask for, and shows how far it is.</summary>
-    public Task<SendOutcome> SendAsync(CliContext context, ParseResult parsed, string hub, IAsyncEnumerable<EventToSend> events, IEventHubSender sender)
+    private Task<SendOutcome> SendAsync(
+        CliContext context, ParseResult parsed, string hub, IAsyncEnumerable<EventToSend> events, IEventHubSender sender)
     {
         var pacer = new Pacer(context.Time, parsed.GetValue(_rate), parsed.GetValue(_speed));
+        var taken = parsed.GetValue(_count) is { } count ? events.Take(count) : events;
         return context.Progress.ShowAsync(new ProgressStep("Sending", Shown.Text(hub), null), progress =>
-            SendAsync(context, hub, pacer.BatchesAsync(events, context.Interrupted), sender, progress));
+            SendAsync(context, hub, pacer.BatchesAsync(taken, context.Interrupted), sender, progress));
+    }
+
+    private async Task<SendOutcome> SendFileAsync(
+        CliContext context, ParseResult parsed, string hub, EventFileOptions options, HubConnection hubs)
+    {
+        var readers = await hubs.ReadersAsync(hub, context.Interrupted);
+        await using var content = options.Files is [var first, ..] ? Open(first, options.Name) : context.Environment.OpenInput();
+        // A named pipe can be read only once.
+        if (options.Files is [] || parsed.GetValue(_raw) || !content.CanSeek)
+        {
+            if (options.Query is not null)
+                throw new CliException(CliFault.Usage("--query reads files, not a pipe, and cannot be combined with --raw."));
+            var fields = new EventFields(readers.ChooseKey(options.Key), options.Time, readers.Format ?? StreamFormat.Json, readers.Fields);
+            var lines = RawEvents.ReadAsync(content, options.Name, readers, fields, context.Interrupted);
+            return await SendAsync(context, parsed, hub, lines, hubs.Sender);
+        }
+
+        using var events = new EventFile(options, readers);
+        await context.Progress.ShowAsync(new ProgressStep("Reading", Shown.Text(options.Name), null), async _ =>
+        {
+            await Task.Run(() => events.ReadAsync(context.Interrupted), context.Interrupted);
+            return events;
+        });
+        events.Notes.ForEach(context.Note);
+        return await SendAsync(context, parsed, hub, events.Events.ToAsyncEnumerable(), hubs.Sender);
     }
 
     private static async Task<SendOutcome> SendAsync(
@@ -103,7 +144,7 @@ internal sealed class EventOptions(string file)
         for (var i = 0; i < batch.Count; i++)
         {
             var one = batch[i];
-            outgoing.Add(new OutgoingEvent(one.Body, one.Key));
+            outgoing.Add(one.Key is "" ? new OutgoingEvent(one.Body, PartitionId: "0") : new OutgoingEvent(one.Body, one.Key));
             bytes += one.Body.Length;
         }
         return bytes;
@@ -119,54 +160,26 @@ internal sealed class EventOptions(string file)
         _ => "",
     };
 
-    private IAsyncEnumerable<EventToSend> Source(CliContext context, ParseResult parsed, string? path)
+    private EventFileOptions ReadFileOptions(CliContext context, ParseResult parsed, string path)
     {
-        var (what, query) = (parsed.GetValue(_generate), parsed.GetValue(_query));
-        var (speed, time) = (parsed.GetValue(_speed), parsed.GetValue(_time));
-        if ((path is null) == (what is null))
-            throw new CliException(CliFault.Usage(path is null ? $"Nothing to send: specify {file} (- for standard input) or --generate trades." : $"{file} and --generate cannot be combined."));
-        if (what is not null)
-            return Generated(context, parsed, what);
+        var (query, speed, time) = (parsed.GetValue(_query), parsed.GetValue(_speed), parsed.GetValue(_time));
         if (speed is not null != time is not null)
             throw new CliException(CliFault.Usage(speed is null
                 ? "--time requires a replay: add --speed."
                 : "--speed requires --time to specify the event-time field."));
-        var fields = new EventFields(parsed.GetValue(_key), time);
-        if (path == "-")
+        if (path == "-" && query is not null)
+            throw new CliException(CliFault.Usage("--query reads files, not standard input."));
+        var options = path == "-" ? new EventFileOptions("standard input", [])
+            : new EventFileOptions(path, Files(path, Path.GetFullPath(path, context.Environment.WorkingFolder)));
+        return options with
         {
-            return query is null
-                ? EventLines.ReadAsync(context.Environment.OpenInput(), "standard input", isCsv: false, fields, context.Interrupted)
-                : throw new CliException(CliFault.Usage("--query reads files, not standard input."));
-        }
-        var files = Files(path!, Path.GetFullPath(path!, context.Environment.WorkingFolder));
-        if (query is not null || HasExtension(files[0], ".parquet"))
-            return EventQuery.ReadAsync(files, path!, query, fields, context.Interrupted);
-        return Packed.Is(files[0], out _)
-            ? ReadCompressedAsync(files[0], path!, fields, context.Interrupted)
-            : EventLines.ReadAsync(Open(files[0], path!), path!, TableFile.IsPlainText(path!), fields, context.Interrupted);
+            Text = table.Read(parsed),
+            Query = query,
+            Key = parsed.GetValue(_key),
+            Time = time,
+            Count = parsed.GetValue(_count) ?? long.MaxValue,
+        };
     }
-
-    // It is decompressed first, so that nothing of a truncated file is sent.
-    private static async IAsyncEnumerable<EventToSend> ReadCompressedAsync(
-        string path, string shown, EventFields fields, [EnumeratorCancellation] CancellationToken ct)
-    {
-        using var folder = TaskFolder.Create();
-        string text, name;
-        try
-        {
-            (text, name) = await Packed.OpenAsync(path, path, folder, ct);
-        }
-        catch (Exception e) when (e is FormatException or InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            throw new CliException(CliFault.InvalidInput($"Cannot read {shown}: {e.Message}"), e);
-        }
-
-        if (HasExtension(name, ".parquet"))
-            throw new CliException(CliFault.InvalidInput($"{shown} contains a Parquet file. Extract it, and send that."));
-        await foreach (var one in EventLines.ReadAsync(Open(text, shown), shown, TableFile.IsPlainText(name), fields, ct)) yield return one;
-    }
-
-    private static bool HasExtension(string path, string extension) => path.EndsWith(extension, StringComparison.OrdinalIgnoreCase);
 
     private IAsyncEnumerable<EventToSend> Generated(CliContext context, ParseResult parsed, string what)
     {
@@ -192,7 +205,8 @@ internal sealed class EventOptions(string file)
         if (!Directory.Exists(path))
             throw MissingFile.Of($"There is no file {shown}.", path);
         string[] files = [.. Directory.EnumerateFiles(path, "*.parquet", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
-        return files.Length > 0 ? files : throw new CliException(CliFault.NotFound($"No Parquet files found in folder {shown}. For other formats, specify a single file ({string.Join(", ", TextExtensions)})."));
+        return files.Length > 0 ? files : throw new CliException(
+            CliFault.NotFound($"No Parquet files found in folder {shown}. For other formats, specify a single file."));
     }
 
     private static FileStream Open(string path, string shown)

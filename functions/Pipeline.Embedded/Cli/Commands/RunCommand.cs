@@ -20,7 +20,7 @@ internal sealed class RunCommand : Verb
         Description = "For a stream: the input events, in the formats and with the options of 'send'",
         HelpName = "FILE",
     };
-    private readonly EventOptions _made = new("--events FILE");
+    private readonly EventOptions _made;
 
     public RunCommand()
         : base("run", "Run a job to completion, or a stream over given events, and show the result; missing datasets are uploaded from the data folder near the spec")
@@ -33,6 +33,7 @@ internal sealed class RunCommand : Verb
         _table.AddTo(this, briefly: true);
         Options.Add(_volunteers);
         Options.Add(_events);
+        _made = new EventOptions("--events FILE", _table);
         _made.AddTo(this, briefly: true);
     }
 
@@ -80,7 +81,7 @@ internal sealed class RunCommand : Verb
         if (spec.Document.TryGetProperty("topic", out _))
             throw new CliException(CliFault.Usage(
                 "'run' sends events to a hub, but this stream reads a Kafka topic.", "Start it with 'stream apply', while 'serve' runs."));
-        var events = _made.Read(context, parsed, parsed.GetValue(_events));
+        var send = _made.Read(context, parsed, parsed.GetValue(_events));
         var name = StreamApplyCommand.NameOf(spec, file);
         await using var app = await context.ConnectAsync();
         // Before there is a stream that could get no events.
@@ -88,7 +89,7 @@ internal sealed class RunCommand : Verb
         await TorchDownload.EnsureAsync(context, app, spec);
         await NearbyData.UploadMissingAsync(context, app.Client, spec);
         var stream = await app.Client.PutStreamAsync(name, spec.Json, cancellationToken: context.Interrupted);
-        await new StreamRunner(context, app, stream).RunAsync(() => _made.SendAsync(context, parsed, stream.Hub, events, hubs.Sender));
+        await new StreamRunner(context, app, stream).RunAsync(() => send(stream.Hub, hubs));
         var rows = _output.Read(context, parsed).Top ?? StreamCommand.UsualRows;
         StreamCommand.Answer(context, await new StreamWatcher(app.Client, name, rows).AskAsync(context.Interrupted), rows);
         context.Note($"Stream {name} and its results are retained: see 'stream {name}', or delete it with 'stream delete {name}'.");

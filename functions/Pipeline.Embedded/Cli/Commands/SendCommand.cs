@@ -11,10 +11,11 @@ internal sealed class SendCommand : Verb
     private readonly Argument<string> _hub = new("HUB") { Description = "The event hub" };
     private readonly Argument<string?> _file = new("FILE")
     {
-        Description = "JSON lines, CSV or TSV with a header, a Parquet file or folder; - for JSON lines from standard input",
+        Description = "A file that 'upload' reads as a table, or a folder of Parquet files; - for lines from standard input",
         Arity = ArgumentArity.ZeroOrOne,
     };
-    private readonly EventOptions _events = new("FILE");
+    private readonly TableOptions _table = new();
+    private readonly EventOptions _events;
     private readonly Option<string?> _connection = new("--connection") { Description = "Event Hubs connection string [default: that of the local app]. Env: EventHubsConnection.", HelpName = "STRING" };
 
     public SendCommand()
@@ -22,8 +23,10 @@ internal sealed class SendCommand : Verb
     {
         Arguments.Add(_hub);
         Arguments.Add(_file);
+        _events = new EventOptions("FILE", _table);
         _events.AddTo(this);
         Options.Add(_connection);
+        _table.AddTo(this, hasLines: false);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
@@ -36,9 +39,9 @@ internal sealed class SendCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var hub = parsed.GetRequiredValue(_hub);
-        var events = _events.Read(context, parsed, parsed.GetValue(_file));
+        var send = _events.Read(context, parsed, parsed.GetValue(_file));
         await using var connection = await HubConnection.OpenAsync(context, parsed.GetValue(_connection));
-        var outcome = await _events.SendAsync(context, parsed, hub, events, connection.Sender);
+        var outcome = await send(hub, connection);
         context.Answer(
             outcome, CliJson.Readable.SendOutcome,
             (writer, one) => CsvText.Write(

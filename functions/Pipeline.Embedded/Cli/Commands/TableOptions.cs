@@ -42,10 +42,11 @@ internal sealed class TableOptions
     /// <summary>Gives them to a verb.</summary>
     /// <param name="verb">The verb.</param>
     /// <param name="briefly">Whether its help leaves them out.</param>
-    public void AddTo(Command verb, bool briefly = false)
+    /// <param name="hasLines">Whether it can read files as lines of text.</param>
+    public void AddTo(Command verb, bool briefly = false, bool hasLines = true)
     {
-        Option[] options =
-            [_decimal, _dateOrder, _encoding, _separator, _header, _types, _sheet, _variable, _keep, .. _conventions, _lines];
+        List<Option> options = [_decimal, _dateOrder, _encoding, _separator, _header, _types, _sheet, _variable, _keep, .. _conventions];
+        if (hasLines) options.Add(_lines);
         foreach (var option in options)
         {
             option.Hidden = briefly && option != _lines;

@@ -53,7 +53,7 @@ internal sealed class DirectSender(DirectEndpoint endpoint, IEventHubSender offi
         return ValueTask.CompletedTask;
     }
 
-    private static bool IsPlain(OutgoingEvent one) => one is { PartitionId: null, Properties: null, Body.Length: <= MaxEventBytes }
+    private static bool IsPlain(OutgoingEvent one) => one is { PartitionId: null or "0", Properties: null, Body.Length: <= MaxEventBytes }
         && !(one.PartitionKey?.Length > EventHubSender.LongestPartitionKey);
 
     private static int WriteLength(Span<byte> to, byte shortCode, int length)
@@ -128,7 +128,16 @@ internal sealed class DirectSender(DirectEndpoint endpoint, IEventHubSender offi
             _places = [.. Enumerable.Range(0, partitions + 1).Select(_ => new List<int>())];
         Array.ForEach(_places, indexes => indexes.Clear());
         for (var i = 0; i < events.Count; i++)
-            _places[events[i].PartitionKey is { Length: > 0 } key ? PartitionKeyHash.Partition(key, partitions) : partitions].Add(i);
+        {
+            var place = events[i] switch
+            {
+                { PartitionId: "0" } => 0,
+                { PartitionKey: { Length: > 0 } key } => PartitionKeyHash.Partition(key, partitions),
+                _ => partitions,
+            };
+            _places[place].Add(i);
+        }
+
         return _places;
     }
 

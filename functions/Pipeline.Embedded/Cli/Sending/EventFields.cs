@@ -1,97 +1,106 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Pipeline.Streams;
 
 namespace Pipeline.Embedded.Cli.Sending;
 
 /// <summary>Finds an event's partition key and time in its fields.</summary>
-/// <param name="Key">The field with the key; null for none.</param>
-/// <param name="Time">The field with the time; null for none.</param>
-internal sealed record EventFields(string? Key, string? Time)
+internal sealed class EventFields
 {
-    private readonly byte[][]? _keyPath = Steps(Key);
-    private readonly byte[][]? _timePath = Steps(Time);
+    private readonly IPostedKey? _key;
+    private readonly string? _time;
+    private readonly StreamFormat _format;
+    private readonly EventDecoder? _decoder;
+    private readonly EventBatch _batch;
+    private readonly int[] _columns;
+    private readonly string[] _values;
 
-    /// <summary>Whether an event's fields need not be read at all.</summary>
-    public bool AreNone => Key is null && Time is null;
-
-    /// <summary>An event with a JSON object as its body.</summary>
-    /// <exception cref="CliException">It is no object, or its time is none.</exception>
-    public EventToSend OfJson(ReadOnlyMemory<byte> body, EventPlace where)
+    /// <param name="key">Where the key is; null for none.</param>
+    /// <param name="time">The field with the time; null for none.</param>
+    /// <param name="format">The format of the events.</param>
+    /// <param name="names">For CSV, its columns in their order.</param>
+    /// <exception cref="CliException">CSV lacks one of the fields.</exception>
+    public EventFields(IPostedKey? key, string? time, StreamFormat format, List<string> names)
     {
-        if (AreNone)
-            return new EventToSend(body, null);
+        (_key, _time, _format) = (key, time, format);
+        List<IReadOnlyList<string>> paths = key switch
+        {
+            DeclaredKey { IsDebezium: false } declared => [.. declared.Paths],
+            RequestedKey requested => [PathOf(requested.Field)],
+            _ => [],
+        };
+        _values = new string[paths.Count];
+        if (time is not null) paths.Add(PathOf(time));
+        if (format.Header) names = [.. paths.Select(path => path[0])];
+        _columns = [.. paths.Select((path, index) => format.IsCsv ? Find(path[0]) : index)];
+        var decoded = format.IsCsv ? names : paths.ConvertAll(path => path[^1]);
+        var schema = decoded.ConvertAll(name => new EventColumnSchema(name, EventColumnType.Varchar));
+        _batch = new EventBatch(schema);
+        if (paths.Count == 0) return;
+        _decoder = format.Delimiter is { } delimiter
+            ? new CsvEventDecoder(schema, -1, names, (byte)delimiter, format.Header) : new JsonEventDecoder(schema, -1, paths);
+
+        string[] PathOf(string field) => format.IsCsv ? [field] : field.Split('.');
+
+        int Find(string field) => names.FindIndex(name => name.Equals(field, StringComparison.OrdinalIgnoreCase)) is >= 0 and var at ? at
+            : throw new CliException(CliFault.InvalidInput($"The events have no column '{field}'.{NearestName.Hint(field, names)}"));
+    }
+
+    /// <summary>An event with its key and time. One that cannot be read has no key.</summary>
+    /// <exception cref="CliException">It has no time, and needs one.</exception>
+    public EventToSend Of(ReadOnlyMemory<byte> body, EventPlace where)
+    {
+        if (_key is null && _time is null) return new EventToSend(body, null);
+        _batch.Discard();
+        if (_decoder?.Decode(body.Span, _batch) is not { } fault) return new EventToSend(body, KeyOf(body), TimeOf(where));
+        return _time is null ? new EventToSend(body, null)
+            : throw new CliException(CliFault.InvalidInput($"{where} has no time '{_time}': {fault}."));
+    }
+
+    /// <summary>The events of a line. If it has several records, each may need another partition.</summary>
+    public IEnumerable<EventToSend> OfLine(ReadOnlyMemory<byte> line, EventPlace where) =>
+        _key is not null && line.Span is [(byte)'[', ..] && !_format.IsCsv && EventBodies.Records(line, _format) is [_, ..] records
+            ? records.Select(record => Of(record, where)) : [Of(line, where)];
+
+    private static string Shown(string text) => Rendering.Shown.Text(text.Length > 40 ? text[..40] + "…" : text);
+
+    private static string? KeyOfChange(DeclaredKey key, ReadOnlyMemory<byte> body)
+    {
         try
         {
-            return new EventToSend(body, Text(body.Span, _keyPath), ReadTime(Text(body.Span, _timePath), where));
+            using var change = JsonDocument.Parse(body);
+            return key.Of(change.RootElement, number: 0);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw new CliException(CliFault.InvalidInput($"{where} is not JSON, so it has no {(Key is null ? $"time '{Time}'" : $"key '{Key}'")}: {e.Message}"), e);
-        }
-    }
-
-    /// <summary>An event that is a record of CSV.</summary>
-    /// <exception cref="CliException">Its time is none.</exception>
-    public EventToSend OfRecord(ReadOnlyMemory<byte> body, IReadOnlyList<string> fields, int keyAt, int timeAt, EventPlace where) => new(
-        body, Field(fields, keyAt), ReadTime(Field(fields, timeAt), where));
-
-    private static string? Field(IReadOnlyList<string> fields, int at) => at >= 0 && at < fields.Count && fields[at].Length > 0 ? fields[at] : null;
-
-    private static byte[][]? Steps(string? path) => path is null ? null : [.. path.Split('.').Select(Encoding.UTF8.GetBytes)];
-
-    // Reads to the end, so that an event that is not JSON is never sent.
-    private static string? Text(ReadOnlySpan<byte> json, byte[][]? path)
-    {
-        if (path is null)
             return null;
-        var reader = new Utf8JsonReader(json);
-        reader.Read();
-        var text = Text(ref reader, json, path);
-        reader.Read();
-        return text;
+        }
     }
 
-    // Leaves the reader at the end of the value at which it stands. Of a field that is repeated, the last counts.
-    private static string? Text(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, ReadOnlySpan<byte[]> path)
+    private string Text(int field) => Encoding.UTF8.GetString(_batch.Column(_columns[field]).BytesOf(0));
+
+    private string? KeyOf(ReadOnlyMemory<byte> body)
     {
-        Nesting.EnsureStack();
-        string? text = null;
-        if (path.IsEmpty || reader.TokenType != JsonTokenType.StartObject)
-        {
-            var (start, token) = ((int)reader.TokenStartIndex, reader.TokenType);
-            reader.Skip();
-            return !path.IsEmpty || token == JsonTokenType.Null ? null
-                : token == JsonTokenType.String ? reader.GetString()
-                : Encoding.UTF8.GetString(json[start..(int)reader.BytesConsumed]);
-        }
-
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-        {
-            var isNext = reader.ValueTextEquals(path[0]);
-            reader.Read();
-            if (isNext)
-                text = Text(ref reader, json, path[1..]);
-            else
-                reader.Skip();
-        }
-
-        return text;
+        if (_key is not DeclaredKey declared) return _key is not null && Text(0) is { Length: > 0 } requested ? requested : null;
+        if (declared.IsDebezium) return KeyOfChange(declared, body);
+        for (var i = 0; i < _values.Length; i++) _values[i] = Text(i);
+        return declared.Of(_values);
     }
 
-    private DateTimeOffset? ReadTime(string? text, EventPlace where)
+    private DateTimeOffset? TimeOf(EventPlace where)
     {
-        if (Time is null)
-            return null;
-        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var time))
-            return time;
+        if (_time is null) return null;
+        var text = Text(_values.Length);
+        const DateTimeStyles InUtc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
+        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, InUtc, out var time)) return time;
         // Numbers are milliseconds, as most programs write them that write no text.
-        if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var milliseconds) && Math.Abs(milliseconds) < 62_000_000_000_000)
+        if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var milliseconds)
+            && milliseconds is > -62_000_000_000_000 and < 62_000_000_000_000)
             return DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);
-        throw new CliException(CliFault.InvalidInput($"{where} has {(text is null ? $"no '{Time}'" : $"'{Shown(text)}' as its '{Time}', which is not a time")}; --speed needs it."));
+        var what = text.Length == 0 ? $"no '{_time}'" : $"'{Shown(text)}' as its '{_time}', which is not a time";
+        throw new CliException(CliFault.InvalidInput($"{where} has {what}; --speed needs it."));
     }
-
-    private static string Shown(string text) => Rendering.Shown.Text(text.Length > 40 ? text[..40] + "…" : text);
 }
 
 /// <summary>Where an event stands in its input. It becomes a string only for an error.</summary>

@@ -1,5 +1,7 @@
+using System.Net;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Client;
 using Pipeline.Streams;
 
 namespace Pipeline.Embedded.Cli.Sending;
@@ -15,11 +17,12 @@ internal sealed class HubConnection : IAsyncDisposable
         [EventHubServices.ConnectionName, $"{EventHubServices.ConnectionName}__fullyQualifiedNamespace", $"{EventHubServices.ConnectionName}__clientId"];
 
     private readonly AppConnection? _app;
+    private readonly bool _ownsApp;
     private readonly ServiceProvider _services;
 
-    private HubConnection(AppConnection? app, IConfiguration configuration)
+    private HubConnection(AppConnection? app, IConfiguration configuration, bool ownsApp = true)
     {
-        _app = app;
+        (_app, _ownsApp) = (app, ownsApp);
         var services = new ServiceCollection().AddLogging();
         services.AddEventHubSender(configuration);
         _services = services.BuildServiceProvider();
@@ -33,7 +36,7 @@ internal sealed class HubConnection : IAsyncDisposable
     public IEventHubSender Sender { get; }
 
     /// <summary>Whether the hubs are those of an app that lives and dies with this process.</summary>
-    public bool InProcess => _app is { InProcess: true };
+    public bool InProcess => _ownsApp && _app is { InProcess: true };
 
     /// <summary>Connects.</summary>
     /// <param name="context">The verb.</param>
@@ -41,28 +44,46 @@ internal sealed class HubConnection : IAsyncDisposable
     public static async Task<HubConnection> OpenAsync(CliContext context, string? connection)
     {
         if ((connection is null ? OfEnvironment(context.Environment) : Settings((EventHubServices.ConnectionName, connection))) is { } named)
-            return new HubConnection(null, named);
+            return new HubConnection(IsAppRunning(context) ? await context.ConnectAsync() : null, named);
         var app = await context.ConnectAsync();
         if (app.EventHubs is { } own)
             return new HubConnection(app, Settings((EventHubServices.ConnectionName, own)));
+        if (OfDeployment(context.Settings.Url, context.Environment.Variable) is { } deployed)
+            return new HubConnection(app, deployed);
         await app.DisposeAsync();
-        return new HubConnection(null, OfDeployment(context.Settings.Url, context.Environment.Variable) ?? throw HasNoHubs(context));
+        throw HasNoHubs(context);
     }
 
     /// <summary>Connects to the hubs of an app that the verb has connected to already, and that stays the verb's. Where this command does not
     /// know them, they are those that the environment names.</summary>
     public static HubConnection Of(CliContext context, AppConnection app) =>
-        new(null, (app.EventHubs is { } own ? Settings((EventHubServices.ConnectionName, own)) : OfEnvironment(context.Environment))
-            ?? OfDeployment(context.Settings.Url, context.Environment.Variable) ?? throw HasNoHubs(context));
+        new(app, (app.EventHubs is { } own ? Settings((EventHubServices.ConnectionName, own)) : OfEnvironment(context.Environment))
+            ?? OfDeployment(context.Settings.Url, context.Environment.Variable) ?? throw HasNoHubs(context), ownsApp: false);
+
+    /// <summary>Asks the app who reads a hub. Nobody is known without an app, or for a hub that is not the app's.</summary>
+    public async Task<HubReaders> ReadersAsync(string hub, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return new HubReaders(_app is null ? [] : (await _app.Client.ListHubSourcesAsync(hub, cancellationToken)).Sources);
+        }
+        catch (PipelineException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            return new HubReaders([]);
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
         if (Sender is DirectSender direct)
             await direct.DisposeAsync();
         await _services.DisposeAsync();
-        if (_app is not null)
+        if (_ownsApp && _app is not null)
             await _app.DisposeAsync();
     }
+
+    private static bool IsAppRunning(CliContext context) =>
+        context.Settings.Url is not null || RootClaim.Served(context.Settings.Root) is { Url: not null };
 
     private static CliException HasNoHubs(CliContext context) => new(CliFault.Usage(
         $"The app {(context.Settings.Url is { } url ? $"at {url}" : $"on {context.Settings.Root}")} has no event hubs that this command can reach.",

@@ -16,6 +16,9 @@ internal enum TypeSource
 
     /// <summary>A sample of the files that are read in place has it, and it cannot be widened.</summary>
     Sample,
+
+    /// <summary>A source or a stream declares it for the events of a hub.</summary>
+    Hub,
 }
 
 /// <summary>A type that a column has before the file is read.</summary>

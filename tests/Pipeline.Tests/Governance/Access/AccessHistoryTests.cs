@@ -86,7 +86,7 @@ public sealed class AccessHistoryTests(ITestOutputHelper output) : GovernedApp
     private Task<string> SendEventsAsync() => App.RunAsync("send", "events", App.Write("events.jsonl", $$"""
         { "id": 2 }
         { "id": "{{Mark}}" }
-        """));
+        """), "--raw");
 
     // A history may have deleted any earlier job.
     private static async Task RunLastJobsAsync(AccessHistory history, ApiUser keeper)

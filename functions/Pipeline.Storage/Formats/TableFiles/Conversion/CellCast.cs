@@ -33,6 +33,7 @@ internal sealed record ColumnCast(string Name, string Type)
         {
             TypeSource.Option => $"Cannot convert to the requested types: {cause}. Correct the value, or choose another type.",
             TypeSource.Sample => $"It differs from the sampled files: {cause}. To read any value, use --types {Name}=JSON.",
+            TypeSource.Hub => $"Cannot convert to the source's types: {cause}. Correct the value, or change the column's type.",
             _ => $"Cannot convert to the table's types: {cause}. Correct the value, or widen the column: "
                 + $"ALTER TABLE … ALTER COLUMN {SqlText.Name(Name)} TYPE ….",
         });

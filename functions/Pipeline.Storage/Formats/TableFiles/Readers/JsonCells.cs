@@ -54,6 +54,15 @@ internal sealed class JsonCells : ICellReader
     /// <inheritdoc/>
     public bool Read()
     {
+        if (!ReadRecord()) return false;
+        Parse();
+        return true;
+    }
+
+    /// <summary>Moves to the next row, of which only <see cref="Record"/> and <see cref="Line"/> are known until it is parsed.</summary>
+    /// <exception cref="FormatException">The file has something else than objects.</exception>
+    public bool ReadRecord()
+    {
         while (_cursor.Peek() is { } next)
         {
             if (next == (_isInArray ? ']' : '['))
@@ -68,7 +77,7 @@ internal sealed class JsonCells : ICellReader
             _cursor.ReadValue(_record);
             if (next == '{')
             {
-                Parse();
+                _row++;
                 return true;
             }
 
@@ -82,21 +91,16 @@ internal sealed class JsonCells : ICellReader
     /// <inheritdoc/>
     public void Dispose() => _cursor.Dispose();
 
-    private FormatException NoObject(char first)
-    {
-        if (!char.IsAsciiDigit(first) && first is not ('"' or '-' or '[' or 't' or 'f'))
-            return new FormatException($"Malformed JSON in line {Line}. Remove comments and any other text around the objects.");
-        return _row == 0 ? JsonTable.NoObjects() : new($"Line {Line} has a value that is not an object. Each row must be one.");
-    }
-
-    private void Parse()
+    /// <summary>Finds the cells of the current record, once.</summary>
+    /// <returns>The record, with quotes around the numbers that JSON lacks.</returns>
+    /// <exception cref="FormatException">It is malformed.</exception>
+    public ReadOnlySpan<byte> Parse()
     {
         var record = _record.WrittenSpan;
         // Python and DuckDB write these words, which JSON lacks.
         if (record.IndexOf("NaN"u8) >= 0 || record.IndexOf("Infinity"u8) >= 0)
             record = Encoding.UTF8.GetBytes(JsonRows.QuoteNonFinite(Encoding.UTF8.GetString(record)));
         if (_characters.Length < record.Length) _characters = new char[record.Length * 2];
-        _row++;
         Present.Clear();
         try
         {
@@ -111,12 +115,21 @@ internal sealed class JsonCells : ICellReader
                 Present.Add(column);
                 used += length;
             }
+
+            return record;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             var line = Line + ((e as JsonException)?.LineNumber ?? 0);
             throw new FormatException($"Malformed JSON in line {line}: {e.Message.Split(" LineNumber:")[0]}", e);
         }
+    }
+
+    private FormatException NoObject(char first)
+    {
+        if (!char.IsAsciiDigit(first) && first is not ('"' or '-' or '[' or 't' or 'f'))
+            return new FormatException($"Malformed JSON in line {Line}. Remove comments and any other text around the objects.");
+        return _row == 0 ? JsonTable.NoObjects() : new($"Line {Line} has a value that is not an object. Each row must be one.");
     }
 
     private int ColumnOf(ReadOnlySpan<char> name)

@@ -7,7 +7,7 @@ internal sealed class JsonCursor(Stream content) : IDisposable
 {
     private const int MaxValueBytes = 64 << 20;
 
-    private static readonly SearchValues<byte> s_structure = SearchValues.Create("\"{}[]"u8);
+    private static readonly SearchValues<byte> s_bracketsAndBreaks = SearchValues.Create("{}[]\n"u8);
     private static readonly SearchValues<byte> s_between = SearchValues.Create(" \t\r\n,:"u8);
     private static readonly SearchValues<byte> s_scalarEnds = SearchValues.Create(",:{}[] \t\r\n"u8);
 
@@ -80,20 +80,39 @@ internal sealed class JsonCursor(Stream content) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => content.Dispose();
 
+    // Most records are an object on one line, without further brackets. A string has no line break, so the last one is in none.
+    private static int FlatLength(ReadOnlySpan<byte> bytes)
+    {
+        var end = bytes[1..].IndexOfAny(s_bracketsAndBreaks) + 1;
+        return bytes[0] == '{' && bytes[end..] is [(byte)'}', (byte)'\n' or (byte)'\r', ..] or [(byte)'}', (byte)',', (byte)'\n', ..]
+            ? end + 1 : 0;
+    }
+
     private void ReadNested()
     {
-        var depth = 0;
+        if (FlatLength(Rest) is > 0 and var length)
+        {
+            Advance(length);
+            return;
+        }
+
+        var (depth, isInString, isEscaped) = (0, false, false);
         do
         {
-            if (!AdvanceTo(s_structure)) throw Truncated();
-            if (Rest[0] == '"')
+            var bytes = Rest;
+            if (bytes.IsEmpty) throw Truncated();
+            var at = 0;
+            do
             {
-                ReadString();
-                continue;
+                var next = bytes[at++];
+                if (isEscaped) isEscaped = false;
+                else if (next == '"') isInString = !isInString;
+                else if (isInString) isEscaped = next == '\\';
+                else if (next is (byte)'{' or (byte)'[') depth++;
+                else if (next is (byte)'}' or (byte)']') depth--;
             }
-
-            depth += Rest[0] is (byte)'{' or (byte)'[' ? 1 : -1;
-            Take();
+            while (depth > 0 && at < bytes.Length);
+            Advance(at);
         }
         while (depth > 0);
     }

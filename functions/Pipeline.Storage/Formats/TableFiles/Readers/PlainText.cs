@@ -25,16 +25,35 @@ internal static class PlainText
     public static async Task<TextLayout?> TryConvertAsync(
         string file, string target, TaskFolder folder, ReadContext context, CancellationToken ct)
     {
-        await using var content = PortableFile.OpenRead(file);
-        var layout = await GuessAsync(async (offset, buffer) =>
-        {
-            content.Position = offset;
-            return await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, ct);
-        }, content.Length, context, ct);
+        var layout = await GuessAsync(file, context, ct);
         if (layout is null) return null;
         var written = await WriteAsync(
             file, target, layout, layout.Dialect.FirstLine - 1, long.MaxValue, Environment.ProcessorCount, folder, ct);
         return written is null ? null : layout;
+    }
+
+    /// <summary>Tells how a local file is written; null where it has more than plain spellings, as far as that is seen.</summary>
+    public static async Task<TextLayout?> GuessAsync(string file, ReadContext context, CancellationToken ct)
+    {
+        await using var content = PortableFile.OpenRead(file);
+        return await GuessAsync(async (offset, buffer) =>
+        {
+            content.Position = offset;
+            return await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, ct);
+        }, content.Length, context, ct);
+    }
+
+    /// <summary>Hands out the rows of a file as they were written, without their line ends.</summary>
+    /// <param name="file">A file in UTF-8, which is not compressed.</param>
+    /// <param name="layout">How it is written.</param>
+    /// <param name="take">Takes a row, and returns whether to go on.</param>
+    /// <param name="ct">Stops the work.</param>
+    /// <returns>Whether all rows are plain, and were taken.</returns>
+    public static bool TryReadRows(string file, TextLayout layout, Func<ReadOnlySpan<byte>, bool> take, CancellationToken ct)
+    {
+        var subtotals = new SubtotalSearch(layout.Dialect);
+        var (rows, _) = CountPlain(file, layout, layout.Dialect.FirstLine - 1, long.MaxValue, subtotals, ct, take);
+        return rows is not null && !subtotals.FindsOne(file, ct);
     }
 
     /// <summary>Writes the rows of a part of a file.</summary>
@@ -104,7 +123,7 @@ internal static class PlainText
         try
         {
             if ((await writing).Sum(f => f.Rows) != rows) return null;
-            subtotals.Check(file, ct);
+            if (subtotals.FindsOne(file, ct)) return null;
             if (isCast) await CellCast.WriteAsync(session, cells, [.. layout.Columns.Zip(read, CastOf)], target, ct);
             return (rows.Value, end);
         }
@@ -214,7 +233,8 @@ internal static class PlainText
     // How many rows begin before a place, if all have as many values as there are columns, and each is written in the one way that DuckDB reads right; and
     // where the last one ends.
     private static (long? Rows, long End) CountPlain(
-        string path, TextLayout layout, int skip, long length, SubtotalSearch subtotals, CancellationToken ct)
+        string path, TextLayout layout, int skip, long length, SubtotalSearch subtotals, CancellationToken ct,
+        Func<ReadOnlySpan<byte>, bool>? take = null)
     {
         using var file = PortableFile.OpenReadHandle(path, FileOptions.SequentialScan);
         var (separator, forms) = ((byte)layout.Dialect.Separator, layout.Columns.Select(c => c.Form.Type).ToArray());
@@ -249,6 +269,7 @@ internal static class PlainText
                     if (row < 0) return (null, 0);
                     if (layout.Dialect.MayEscapeBackslashes && block.Slice(used, row).IndexOf(@"\\"u8) >= 0) return (null, 0);
                     subtotals.Add(block.Slice(used, row));
+                    if (take?.Invoke(block.Slice(used, row).TrimEnd("\r\n"u8)) == false) return (null, 0);
                     used += row;
                     rows++;
                 }

@@ -21,13 +21,20 @@ internal sealed class SubtotalSearch(TextDialect dialect)
 
     public void Add(ReadOnlySpan<byte> row) => _hasLabel = _hasLabel || (_blockMayHaveLabel && HasLabel(row));
 
-    /// <summary>Checks the file that has the rows.</summary>
-    /// <exception cref="FormatException">One is a subtotal.</exception>
-    public void Check(string file, CancellationToken ct)
+    /// <summary>Whether the file that has the rows has a subtotal, or another fault that only its values show.</summary>
+    public bool FindsOne(string file, CancellationToken ct)
     {
-        if (!_hasLabel) return;
+        if (!_hasLabel) return false;
         using var text = TextEncodings.Read(file, Encoding.UTF8);
-        TextTable.Profile(text, dialect, [.. dialect.Names.Select(_ => new TextColumn(TextOptions.None))], new ReadReport(), ct);
+        try
+        {
+            TextTable.Profile(text, dialect, [.. dialect.Names.Select(_ => new TextColumn(TextOptions.None))], new ReadReport(), ct);
+            return false;
+        }
+        catch (FormatException)
+        {
+            return true;
+        }
     }
 
     private bool HasLabel(ReadOnlySpan<byte> row)
