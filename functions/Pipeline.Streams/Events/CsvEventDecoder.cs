@@ -129,7 +129,7 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
             case EventColumnType.BigInt when EventValues.TryWhole(value, out var whole):
                 values.Append(whole);
                 return true;
-            case EventColumnType.Double when Utf8Parser.TryParse(value, out double number, out var read) && read == value.Length && double.IsFinite(number):
+            case EventColumnType.Double when EventValues.TryDouble(value, out var number):
                 values.Append(number);
                 return true;
             case EventColumnType.Boolean when Utf8Parser.TryParse(value, out bool truth, out var read) && read == value.Length:
@@ -142,8 +142,7 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
                 values.Append(days);
                 return true;
             case EventColumnType.Timestamp when TryTime(value, out var micros, out var unit):
-                AppendTime(values, column, micros, unit);
-                return true;
+                return TryAppendTime(values, column, micros, unit);
             case EventColumnType.Varchar when Utf8.IsValid(value)
                 && (values.Schema.JsonType is not { } type || type.Fits(value)):
                 values.Append(value);

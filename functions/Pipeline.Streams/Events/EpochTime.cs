@@ -5,8 +5,8 @@ namespace Pipeline.Streams;
 /// <summary>Times that are numbers. Their magnitude tells their unit: a number of today's seconds is a thousandth of that of its milliseconds.</summary>
 internal static class EpochTime
 {
-    // Up to the year 5138 in each unit. In the unit below, the same numbers are times before March 1973.
-    private const long MostSeconds = 100_000_000_000;
+    // From 1653 to 2286 in each unit. In the next finer unit, the same numbers are times within 116 days of the start of 1970.
+    private const long MostSeconds = 10_000_000_000;
 
     // So many digits has a time in seconds since 1973. Shorter texts are rather years or days.
     private const int LeastDigits = 9;
@@ -40,6 +40,8 @@ internal static class EpochTime
     public static bool TryReadText(ReadOnlySpan<byte> text, out long micros, out EpochUnit unit)
     {
         (micros, unit) = (0, EpochUnit.Seconds);
-        return text.Length >= LeastDigits && text[..LeastDigits].IndexOfAnyExceptInRange((byte)'0', (byte)'9') < 0 && TryRead(text, out micros, out unit);
+        var digits = text.StartsWith((byte)'-') ? text[1..] : text;
+        return digits.Length >= LeastDigits && !digits[..LeastDigits].ContainsAnyExceptInRange((byte)'0', (byte)'9')
+            && TryRead(text, out micros, out unit);
     }
 }

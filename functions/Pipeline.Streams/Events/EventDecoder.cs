@@ -25,6 +25,9 @@ internal abstract class EventDecoder
     /// <summary>The unit of the events' times; null where they are texts.</summary>
     public EpochUnit? Unit { get; private set; }
 
+    /// <summary>What keeps each column of Unix times to one unit; null where events are decoded again, or only shown.</summary>
+    public EpochUnits? Units { get; set; }
+
     /// <summary>Makes the decoder of a stream's format.</summary>
     /// <param name="spec">The stream.</param>
     /// <param name="timeColumn">The column whose values are the events' times; null for none.</param>
@@ -56,7 +59,8 @@ internal abstract class EventDecoder
         EventTime = null;
         if (body.StartsWith(Encoding.UTF8.Preamble))
             body = body[Encoding.UTF8.Preamble.Length..];
-        if (Read(body, batch) is { } reason)
+        var fault = Read(body, batch);
+        if ((Units?.End(fault) ?? fault) is { } reason)
             return reason;
         // By index: an enumerator would be made for each event.
         for (var i = 0; i < _columnCount; i++)
@@ -89,12 +93,15 @@ internal abstract class EventDecoder
         return true;
     }
 
-    /// <summary>Appends a time.</summary>
-    protected void AppendTime(EventColumn values, int column, long micros, EpochUnit? unit)
+    /// <summary>Appends a time, unless it has another unit than its column. Zero is the same in all units.</summary>
+    protected bool TryAppendTime(EventColumn values, int column, long micros, EpochUnit? unit)
     {
+        if (unit is { } own && micros != 0 && Units?.Fits(column, own) == false)
+            return false;
         values.Append(micros);
         if (column == _timeColumn)
             (EventTime, Unit) = (micros, unit);
+        return true;
     }
 
     /// <summary>Why a value does not fit, in words that may go into a log.</summary>

@@ -51,6 +51,7 @@ internal sealed class EventIntake
     public EventIntake(StreamSpec spec, string? timeColumn, StreamStart start, StreamWindow? window, bool isShuffled, int partition, PartitionState state, EventTimes? times = null, long? reach = null)
     {
         _decoder = EventDecoder.Create(spec, timeColumn);
+        _decoder.Units = new EpochUnits(EventDecoder.ColumnsOf(spec), state.Units);
         _properties = EventProperties.Of(spec);
         // Where events are joined first, it is not their own windows that tell.
         _window = reach is null ? window : null;
@@ -117,6 +118,9 @@ internal sealed class EventIntake
 
     /// <summary>In what numbers count the events' times; null where they are texts.</summary>
     public EpochUnit? TimeUnit { get; private set; }
+
+    /// <inheritdoc cref="PartitionState.Units"/>
+    public IReadOnlyDictionary<string, EpochUnit>? Units => _decoder.Units!.Known;
 
     /// <summary>The watermark after the last event.</summary>
     public long? Watermark { get; private set; }

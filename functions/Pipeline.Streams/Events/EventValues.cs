@@ -58,6 +58,17 @@ internal static class EventValues
         return isWhole;
     }
 
+    /// <summary>A DOUBLE, also NaN, Infinity and -Infinity. A number that is too large for it is none.</summary>
+    public static bool TryDouble(ReadOnlySpan<byte> text, out double number)
+    {
+        if (!Utf8Parser.TryParse(text, out number, out var read) || read != text.Length)
+            return false;
+        // .NET's NaN has a sign, which DuckDB would print.
+        if (double.IsNaN(number))
+            number = double.CopySign(number, 1);
+        return double.IsFinite(number) || char.IsAsciiLetter((char)text[^1]);
+    }
+
     /// <summary>A decimal number as an integer of the column's last digit; false if a digit would be lost.</summary>
     public static bool TryDecimal(ReadOnlySpan<byte> text, EventColumnSchema column, out Int128 unscaled) =>
         TryScale(text, column.Scale, out unscaled) && Int128.Abs(unscaled) < Decimals.PowerOfTen(column.Precision);

@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -176,8 +175,7 @@ internal sealed class JsonEventDecoder : EventDecoder
             case EventColumnType.BigInt when isNumeric && EventValues.TryWhole(value, out var whole):
                 values.Append(whole);
                 return true;
-            case EventColumnType.Double when isNumeric
-                && Utf8Parser.TryParse(value, out double number, out var read) && read == value.Length && double.IsFinite(number):
+            case EventColumnType.Double when isNumeric && EventValues.TryDouble(value, out var number):
                 values.Append(number);
                 return true;
             case EventColumnType.Boolean when token is JsonTokenType.True or JsonTokenType.False:
@@ -190,11 +188,9 @@ internal sealed class JsonEventDecoder : EventDecoder
                 values.Append(days);
                 return true;
             case EventColumnType.Timestamp when token == JsonTokenType.String && TryTime(value, out var micros, out var unit):
-                AppendTime(values, column, micros, unit);
-                return true;
+                return TryAppendTime(values, column, micros, unit);
             case EventColumnType.Timestamp when token == JsonTokenType.Number && EpochTime.TryRead(value, out var micros, out var unit):
-                AppendTime(values, column, micros, unit);
-                return true;
+                return TryAppendTime(values, column, micros, unit);
             case EventColumnType.Varchar when values.Schema.JsonType is null:
                 return values.TryAppend(value);
             default:

@@ -55,6 +55,8 @@ internal sealed record JsonScalar(string Name) : JsonType
     {
         "BOOLEAN" => reader.TokenType is JsonTokenType.True or JsonTokenType.False,
         "BIGINT" => reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out _),
+        "DOUBLE" when reader.TokenType == JsonTokenType.String =>
+            reader.ValueTextEquals("NaN"u8) || reader.ValueTextEquals("Infinity"u8) || reader.ValueTextEquals("-Infinity"u8),
         "DOUBLE" => reader.TokenType == JsonTokenType.Number && reader.TryGetDouble(out var number) && double.IsFinite(number),
         "VARCHAR" => reader.TokenType == JsonTokenType.String,
         _ => reader.TrySkip(),

@@ -83,6 +83,7 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
         LogEnd = LogEnd > intake.LastSequence ? LogEnd : null,
         MaxEventTime = intake.MaxEventTime,
         TimeUnit = intake.TimeUnit,
+        Units = intake.Units,
         KeySample = intake.KeySample,
         Marks = intake.Mark is { } mark ? LogMark.Add(session.State.Marks, mark) : session.State.Marks,
         Watermark = intake.Watermark,

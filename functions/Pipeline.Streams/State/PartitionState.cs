@@ -23,6 +23,10 @@ internal sealed record PartitionState
     /// <summary>In what numbers count the events' times, as their magnitude tells; null where they are texts.</summary>
     public EpochUnit? TimeUnit { get; init; }
 
+    /// <summary>The unit of each column that has had Unix times; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, EpochUnit>? Units { get; init; }
+
     /// <summary>Where in the log events of a time are; empty in states of earlier versions.</summary>
     public IReadOnlyList<LogMark> Marks { get; init; } = [];
 

@@ -51,6 +51,7 @@ public sealed class EventFileTests : IDisposable
     [InlineData($$""" "format": { "csv": { "header": true, "delimiter": "|" } }, {{Columns}} """,
         "amount,payer,payee\n1.5,a,b\n", "amount|payer|payee\n1.5|a|b")]
     [InlineData($$""" "format": { "csv": { "header": true } }, {{Columns}} """, "payer,payee,amount\na,b,1\n", "payer,payee,amount\na,b,1")]
+    [InlineData(Csv, "amount,payer,payee\n-inf,a,b\n", "a,b,-Infinity")]
     [InlineData(Timed, "at,n\n31.01.2026 10:00,1\n", "1,2026-01-31 10:00:00")]
     [InlineData(Timed, "at,n\n1769853600000,1\n", "1,1769853600000")]
     [InlineData(Timed, "n,at\n1,46053\n", "1,2026-01-31 00:00:00")]
@@ -73,6 +74,7 @@ public sealed class EventFileTests : IDisposable
     [InlineData("f.csv", "payer,payee,amount\na,b,1\na,b,much\n", Csv, "line 3 has 'much' in column 'amount'")]
     [InlineData("f.csv", "payer,payee,sum\na,b,1\n", Csv, "lacks 'amount' of the source 's', and has 'sum'")]
     [InlineData("f.csv", "payer,payee,amount\na,b\na,b,1\n", Csv, "--keep incomplete")]
+    [InlineData("f.csv", "n,at\n1,1769853600000\n2,1769853600\n", Timed, "earlier ones are milliseconds")]
     [InlineData("f.csv", "n,at\n1,01/02/2026\n", Timed, "--date-order")]
     [InlineData("f.jsonl", "{\"amount\": 1}\n{\"amount\": \"much\"}", Columns, "line 2 has 'much' in column 'amount'")]
     [InlineData("f.jsonl", "{\"a\": {\"n\": 1}}\n{\"a\": {\"n\": true}}", Deep, "line 2 of f.jsonl: the source 's' cannot read it")]

@@ -55,6 +55,21 @@ public sealed class SourceColumnTests : StreamingApp
     }
 
     [Fact]
+    public async Task NonFiniteNumbers_ThatASinkWrites_AreReadBack()
+    {
+        await NoticesAsync("""
+            create source counts (id int, hits int) with (hub = 'events');
+            create sink to_rates with (hub = 'trades') as select id, hits / 0 as rate, [hits / 0] as l, {r: hits / 0} as pair from counts;
+            create source rates (id int, rate double, l double[], pair struct(r double)) with (hub = 'trades');
+            create materialized view back as select id, rate::text as a, l[1]::text as b, pair.r::text as c from rates
+            """);
+
+        await SendAsync("""{"id": 1, "hits": 1}""", """{"id": 2, "hits": -1}""", """{"id": 3, "hits": 0}""");
+
+        await ExpectAsync("1|inf|inf|inf 2|-inf|-inf|-inf 3|nan|nan|nan", "select concat_ws('|', id, a, b, c) from back order by id");
+    }
+
+    [Fact]
     public async Task Run_InWhichNoEventCanBeRead_Fails()
     {
         var spec = App.Write(

@@ -18,6 +18,7 @@ internal sealed class HubReader
         (Owner, Spec) = ($"{source.Kind} '{source.Name}'", StreamSpecReader.Read(SpecReader.Open(spec, []), hubs: null));
         var decoded = Spec.Format.IsDebezium ? ChangingSources.Declare(Spec, []) : Spec;
         (_format, _decoder, _batch) = (decoded.Format, EventDecoder.Create(decoded, null), new EventBatch(EventDecoder.ColumnsOf(decoded)));
+        _decoder.Units = new EpochUnits(EventDecoder.ColumnsOf(decoded));
         _primaryKey = [.. _batch.Columns.IntersectBy(Spec.Rules.PrimaryKey, column => column.Name, StringComparer.OrdinalIgnoreCase)];
         _unseen = [.. Enumerable.Range(0, Spec.Columns.Count)];
     }

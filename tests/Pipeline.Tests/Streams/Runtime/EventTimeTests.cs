@@ -71,6 +71,25 @@ public sealed class EventTimeTests : IDisposable
         Assert.Equal(EpochUnit.Seconds, Assert.Single((await host.StateAsync("ids")).Partitions).TimeUnit);
     }
 
+    [Fact]
+    public async Task UnixTime_InAnotherUnitThanItsColumn_IsADeadLetterAlsoAfterARestart()
+    {
+        await using var host = _bed.Host();
+        await host.PutAsync("ids", Spec("select year(born) from trades", "\"time\"", "\"born\": \"TIMESTAMP\", \"time\": \"TIMESTAMP\""));
+        // The first event cannot be read, so its seconds fix no unit.
+        _bed.Hubs.Append("trades", 0, """{"born":1769860800,"time":"noon"}""");
+        foreach (var born in (long[])[0, 631_152_000_000, 47_174_400_000, 1_769_860_800, -31_536_000_000])
+            _bed.Hubs.Append("trades", 0, $$"""{"born":{{born}},"time":1769860800}""");
+        await host.DeliverAsync(0, 0, 4);
+        await using var other = _bed.Host();
+
+        await other.DeliverAsync(0, 4, 2);
+        await other.TickAsync();
+
+        Assert.Equal(["[1969]", "[1970]", "[1971]", "[1990]"], _bed.Sink.Rows().Order());
+        Assert.Equal(2, (await other.StateAsync("ids")).Counters.DeadLettered);
+    }
+
     private static string Spec(string query, string eventTime, string columns) => $$"""
         { "hub": "trades", "from": "earliest", "partitionKey": [], "watermark": { "maxAhead": "365d" }, "columns": { {{columns}} }, "eventTime": {{eventTime}},
           "query": {{System.Text.Json.JsonSerializer.Serialize(query)}}, "sinks": [ { "record": "all" } ] }
