@@ -60,7 +60,10 @@ internal enum StateLayout
     /// <summary>The spelling of a query affects its plan, and rows are retracted through reference tables.</summary>
     Release12 = 1,
 
-    Current = 2,
+    /// <summary>Events exactly one gap apart are in two sessions.</summary>
+    Release16 = 2,
+
+    Current = 3,
 }
 
 /// <summary>How it is known that events carry the previous and the new image of a row.</summary>

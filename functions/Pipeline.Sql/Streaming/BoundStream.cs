@@ -73,7 +73,7 @@ internal sealed class BoundStream(
     /// a query that stores its events for a time to live.
     /// </summary>
     public bool FollowsTimeThroughSubqueries =>
-        CanSplit && (Rules.HasViewWatermark || Rules is { HasEarlierSemantics: false, Layout: StateLayout.Current, Ttl: null });
+        CanSplit && (Rules.HasViewWatermark || Rules is { HasEarlierSemantics: false, Layout: >= StateLayout.Release16, Ttl: null });
 
     /// <summary>Whether each input of an operator has the rows of one scan of a source, with their event time.</summary>
     public bool ReadsEvents(PlanNode node) =>

@@ -25,7 +25,7 @@ internal static class GroupKeys
         if (written.Texts("column_names") is [.., var name])
         {
             if (first.Input is BufferedRows) return name;
-            var isOwn = query.Rules.Layout != StateLayout.Current
+            var isOwn = query.Rules.Layout < StateLayout.Release16
                 || (query.Scans(first.Node).First().Read.Contains(column) && NameScope.Same(name, column!.Title));
             if (isOwn && query.Sources[0].HasColumn(name) && !new ReleasedPlans(query).IsAmbiguous(first, name)) return name;
         }

@@ -119,7 +119,7 @@ internal sealed class MaintainedRule(BoundStream query)
 
         var stored = state.Plan(query.Result);
         var partitioning = IsOfRelease11 && _released.UsesWholeKey() ? stored.State.Partitioning
-            : Partitioning(state, query.Rules.Layout == StateLayout.Current ? root : query.Root);
+            : Partitioning(state, query.Rules.Layout >= StateLayout.Release16 ? root : query.Root);
         stored = stored with { State = stored.State.PartitionedBy(partitioning) with { Ttl = query.Rules.Ttl }, Warnings = warnings };
         return Maintain(stored, new DeltaRules(query, [.. state.Tables.Select((_, source) => state.CurrentRowsOf(source))]), plan);
     }

@@ -64,7 +64,7 @@ internal sealed class OverRule(BoundStream query, WindowNode node)
     // A query that may store its events has done so in earlier versions, and its checkpoints must still fit.
     private bool IsRunning(OverCall call) => call.IsOfAllBefore && RunningAggregates.Supports(call) && query.CanSplit
         && call.Partitions.TrueForAll(key => _events.ColumnOf(key) is not null)
-        && query.Rules.Layout == StateLayout.Current && !MaintainedRule.MayStoreSources(query);
+        && query.Rules.Layout >= StateLayout.Release16 && !MaintainedRule.MayStoreSources(query);
 
     private bool IsByTime(OverCall call) => call.Order is [{ IsDescending: false } key] && _events.ColumnOf(key.Value) == _events.Time
         && _released.IsKnownToOver(node, "orders", _events.Time);

@@ -12,7 +12,7 @@ internal sealed partial class ReleasedPlans(BoundStream query)
     private static readonly string[] s_aggregatingMacros =
         ["geomean", "geometric_mean", "wavg", "weighted_avg", "json_group_array", "json_group_object", "json_group_structure"];
 
-    private bool IsCurrent => query.Rules.Layout == StateLayout.Current;
+    private bool IsCurrent => query.Rules.Layout >= StateLayout.Release16;
 
     /// <summary>Whether the sources' rows are stored although the states of an aggregation would do.</summary>
     public bool StoresRowsFor(Aggregation first)

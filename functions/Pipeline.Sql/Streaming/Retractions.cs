@@ -60,7 +60,7 @@ internal sealed class Retractions
             return $"Only totals and tumble, hop and cumulate windows over a row's time support retractions. {Advice}";
         if (!query.ReadsDirectly(node))
             return "Aggregates over a changelog must read it in the outermost FROM. Use FROM events, without a subquery";
-        if (query.Rules.Layout == StateLayout.Current && query.References(node).Any())
+        if (query.Rules.Layout >= StateLayout.Release16 && query.References(node).Any())
             return $"A row cannot be retracted through a reference table, which may have changed since the row was added. {Advice}";
         var calls = node.Calls.Where(call => !GroupBinder.IsGrouping(call.Value)).Select(query.Compiler.AggregateOf);
         return calls.FirstOrDefault(call => call.IsDistinct || !IsSum(call)) is not { } other ? null
@@ -91,7 +91,7 @@ internal sealed class Retractions
         {
             "sum" => _countsValues ? $"CASE WHEN {Values()} > 0 THEN {Total()} END" : Total(),
             "avg" or "mean" => $"{Total()} / nullif({Values()}, 0)",
-            "count_if" or "countif" when _query.Rules.Layout == StateLayout.Current => $"CASE WHEN {Values()} > 0 THEN {Matches()} END",
+            "count_if" or "countif" when _query.Rules.Layout >= StateLayout.Release16 => $"CASE WHEN {Values()} > 0 THEN {Matches()} END",
             "count_if" or "countif" => Matches(),
             _ => value == "" ? Count(Sign) : Values(),
         };

@@ -102,7 +102,7 @@ internal sealed class RowKinds(BoundStream query)
         var selects = first.Select.Descendants().Where(node => node.Syntax is not null).ToList();
         if (first.Input is BufferedRows)
         {
-            var checks = query.Rules.Layout == StateLayout.Current ? selects : [first.Select];
+            var checks = query.Rules.Layout >= StateLayout.Release16 ? selects : [first.Select];
             var expressions = checks.SelectMany(select => RowWise.OwnExpressions(select.Syntax!));
             return expressions.Any(Ordering.IsNeededLater) ? PlanBuilder.LosesCollation : null;
         }

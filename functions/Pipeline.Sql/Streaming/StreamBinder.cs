@@ -86,7 +86,7 @@ internal sealed class StreamBinder(
         if (MayHaveJson) JsonCasts.Rewrite(new TreeEditor(binder.Parser, sql, query), JsonCastPlaces ?? []);
         foreach (var call in query.Everything().Where(_checks.ReadsClock).ToList()) call.Become(_compiler.Parse([TemporalFilter.Now])[0]);
         // States of earlier layouts hold these literals as decimals.
-        if (sources[0].Rules.Layout == StateLayout.Current) DoubleLiterals.ToCasts(_compiler, query, [query]);
+        if (sources[0].Rules.Layout >= StateLayout.Release16) DoubleLiterals.ToCasts(_compiler, query, [query]);
         return query;
     }
 

@@ -108,7 +108,8 @@ internal sealed record StoredWindow(string Start, string End, string Condition, 
     {
         var order = $"({(keys.Count == 0 ? "" : $"PARTITION BY {string.Join(", ", keys)} ")}ORDER BY {Bucket}";
         var buckets = $"SELECT {List(keys)}{BucketOf(Time, gap)} AS {Bucket}, min({Time}) AS {First}, max({Time}) AS {Last} FROM {Times} GROUP BY ALL";
-        var marked = $"SELECT *, coalesce(lag({Last}) OVER {order}) + {gap} <= {First}, true) AS {Begins}, coalesce(lead({First}) OVER {order}) >= {Last} + {gap}, true) AS {Ends} FROM ({buckets})";
+        var marked = $"SELECT *, coalesce(lag({Last}) OVER {order}) + {gap} < {First}, true) AS {Begins}, "
+            + $"coalesce(lead({First}) OVER {order}) > {Last} + {gap}, true) AS {Ends} FROM ({buckets})";
         var sessions = $"SELECT {List(keys)}{Bucket}, max(CASE WHEN {Begins} THEN {First} END) OVER {order} ROWS UNBOUNDED PRECEDING) AS {First}, "
             + $"min(CASE WHEN {Ends} THEN {Last} END) OVER {order} ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING) + {gap} AS {Last} FROM ({marked})";
         return new StoredWindow($"{Alias}.{First}", $"{Alias}.{Last}", $"{BucketOf(Time, gap)} = {Alias}.{Bucket}{Same(keys)}", $"({sessions}) AS {Alias}") { HasOwnEnd = true };

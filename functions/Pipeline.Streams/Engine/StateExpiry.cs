@@ -20,7 +20,7 @@ internal sealed class StateExpiry(WindowedPlan plan)
     {
         if (plan.Ttl is not { } ttl || time < long.MinValue / 4) return states;
         if (plan.Table is not null) return $"(SELECT * FROM {states} WHERE {End} > {SqlText.Number(time)})";
-        var sessions = new WindowSql(plan, new StreamWindow(StreamWindowKind.Session, ttl, 0, 0)).Sessions(states);
+        var sessions = new WindowSql(plan, new StreamWindow(StreamWindowKind.Session, ttl, 0, 0) { SplitsAtGap = true }).Sessions(states);
         // With one bucket, all states of a session merge into one.
         return $"(SELECT * EXCLUDE ({WindowSql.Start}, {WindowSql.End}) REPLACE ({ClockSql.Floor(WindowSql.Start, ttl, 0)} AS "
             + $"{WindowedPlan.TtlBucket}) FROM {sessions} WHERE {WindowSql.End} > {SqlText.Number(time)})";

@@ -12,7 +12,7 @@ public sealed class StreamQuery
         Sources = sources;
         References = [.. references.Where(r => plan.Lineage.References.Contains(r.Name))];
         Plan = plan;
-        Window = State is { } windowed ? ToWindow(windowed.Window) : null;
+        Window = State is { } windowed ? ToWindow(windowed.Window, sources[0].Rules.Layout) : null;
     }
 
     /// <summary>The query as it was written.</summary>
@@ -218,7 +218,7 @@ public sealed class StreamQuery
     /// <param name="partitionKey">The columns whose values senders used as the partition key.</param>
     public bool NeedsShuffle(IReadOnlyList<string> partitionKey) => Shuffle(partitionKey) != ShuffleBy.Nothing;
 
-    private static StreamWindow ToWindow(WindowCall call) => new(
+    private static StreamWindow ToWindow(WindowCall call, StateLayout layout) => new(
         call.Function switch
         {
             "tumble" => StreamWindowKind.Tumbling,
@@ -232,7 +232,8 @@ public sealed class StreamQuery
         call.Size, call.Slide, call.Offset)
     {
         Calendar = call.Calendar,
-        Parts = call.Parts.Count == 0 ? [] : [.. call.Parts.Select(ToWindow)],
+        Parts = call.Parts.Count == 0 ? [] : [.. call.Parts.Select(part => ToWindow(part, layout))],
+        SplitsAtGap = call.Function == "session" && layout <= StateLayout.Release16,
     };
 
     private static string Describe(StreamWindow window)

@@ -10,7 +10,7 @@ namespace Pipeline.Streams;
 /// <item>A sliding window is (start, end]: for each key one ends at the time of each event, and one where an event leaves, <c>size</c> after it,
 /// unless no event is left then.</item>
 /// <item>Totals are one window, [0, 0), which is complete from the first event on.</item>
-/// <item>A session is [first event, last event + gap): an event exactly <c>gap</c> after the last one begins another session.</item>
+/// <item>A session is [first event, last event + gap]: an event exactly <c>gap</c> after the last one extends it.</item>
 /// </list>
 /// </summary>
 /// <param name="Kind">How the windows lie.</param>
@@ -25,6 +25,12 @@ public sealed record StreamWindow(StreamWindowKind Kind, long Size, long Slide, 
     /// <summary>The windows that are beside each other, where there are several.</summary>
     internal IReadOnlyList<StreamWindow> Parts { get; init; } = [];
 
+    /// <summary>Whether an event exactly one gap after the last one begins another session.</summary>
+    internal bool SplitsAtGap { get; init; }
+
+    /// <summary>1 for sessions that an event at their end extends; otherwise 0.</summary>
+    internal int Touch => Kind == StreamWindowKind.Session && !SplitsAtGap ? 1 : 0;
+
     /// <summary>Sessions and sliding windows may end at any time. They are closed at so many moments of their length, so that late events between two of these can be taken in together.</summary>
     private const int MomentsOfALength = 1_000;
 
@@ -37,7 +43,7 @@ public sealed record StreamWindow(StreamWindowKind Kind, long Size, long Slide, 
         _ when Calendar is not null => Calendar.EndOf(time),
         StreamWindowKind.Tumbling or StreamWindowKind.Hopping => FirstStart(time) + Size,
         StreamWindowKind.Always => long.MaxValue,
-        _ => time + 1,
+        _ => time + 1 - Touch,
     };
 
     /// <summary>The watermark at which the last window is complete that an event of that time changes. A session may last longer with other events.</summary>
@@ -61,7 +67,9 @@ public sealed record StreamWindow(StreamWindowKind Kind, long Size, long Slide, 
         StreamWindowKind.Several => Parts.Max(p => p.ClosingAt(watermark)),
         StreamWindowKind.Cumulating => StepOf(watermark),
         _ when Calendar is not null => Calendar.StartOf(watermark),
-        _ => Slide > 0 ? Floor(watermark - Size, Slide, Offset) + Size : Floor(watermark, Step, 0),
+        _ when Slide > 0 => Floor(watermark - Size, Slide, Offset) + Size,
+        // Sessions close just before round times, so that one which ends at the watermark still takes an event of that time.
+        _ => Floor(watermark, Step, -Touch),
     };
 
     /// <summary>The first moment from a watermark on at which windows are closed.</summary>

@@ -71,7 +71,7 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
         StreamWindowKind.Cumulating => $"least({ClockSql.Step(plan.Window, Pane)} + {_slide}, {CumulatedEnd})",
         StreamWindowKind.Several => $"least({string.Join(", ", _parts.Select(p => p.FirstCompleteAt))})",
         StreamWindowKind.Sliding => $"({Pane} + 1)",
-        _ => $"({WindowedPlan.First} + 1)",
+        _ => $"({WindowedPlan.First} + {1 - window.Touch})",
     };
 
     /// <summary>The states that a window still needs which was not complete by the horizon.</summary>
@@ -254,7 +254,8 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
         var order = $"{partition}ORDER BY {WindowedPlan.First}, {WindowedPlan.Last}";
         var gap = _size;
         var reached = $"SELECT *, max({WindowedPlan.Last}) OVER ({order} ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) + {gap} AS {Reach} FROM {source}";
-        var marked = $"SELECT *, CASE WHEN {WindowedPlan.First} < {Reach}{(HasLate ? $" AND {IsJoined(partition, order)}" : "")} THEN 0 ELSE 1 END AS {SplitNames.Prefix}new FROM ({reached})";
+        var marked = $"SELECT *, CASE WHEN {WindowedPlan.First} < {Reach} + {window.Touch}"
+            + $"{(HasLate ? $" AND {IsJoined(partition, order)}" : "")} THEN 0 ELSE 1 END AS {SplitNames.Prefix}new FROM ({reached})";
         var numbered = $"SELECT *, sum({SplitNames.Prefix}new) OVER ({order} ROWS UNBOUNDED PRECEDING) AS {SplitNames.Prefix}session FROM ({marked})";
         var session = $"PARTITION BY {(plan.Keys.Count == 0 ? "" : _keys + ", ")}{SplitNames.Prefix}session";
         return $"(SELECT * EXCLUDE ({Reach}, {SplitNames.Prefix}new, {SplitNames.Prefix}session), min({WindowedPlan.First}) OVER ({session}) AS {Start}, "
@@ -265,9 +266,10 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
     /// Whether a state goes on with the session before it: not if that was closed when the first of the states came that reach it. States of one horizon came
     /// while no session was closed.
     /// </summary>
-    private static string IsJoined(string partition, string order)
+    private string IsJoined(string partition, string order)
     {
-        var arrival = $"min({Horizon}) OVER ({partition}ORDER BY {WindowedPlan.First} RANGE BETWEEN CURRENT ROW AND greatest({Reach} - {WindowedPlan.First} - 1, 0) FOLLOWING)";
+        var arrival = $"min({Horizon}) OVER ({partition}ORDER BY {WindowedPlan.First} "
+            + $"RANGE BETWEEN CURRENT ROW AND greatest({Reach} - {WindowedPlan.First} - {1 - window.Touch}, 0) FOLLOWING)";
         return $"({arrival} < {Reach} OR {arrival} <= lag({Horizon}) OVER ({order}))";
     }
 

@@ -14,7 +14,7 @@ internal static class ReleasedPartitions
     public static bool HasMisplacedStates(PartitionSession session)
     {
         var stream = session.Stream;
-        if (stream.Definition.StateLayout == StateLayout.Current || stream.Query.Plan is not MaintainedPlan plan
+        if (stream.Definition.StateLayout >= StateLayout.Release16 || stream.Query.Plan is not MaintainedPlan plan
             || session.Place.Stage != StreamStage.Shuffle || stream.Compiled.GathersEvents)
             return false;
         var target = ShuffleHash.Of(plan.State, stream.Query.Shuffle(stream.Spec.PartitionKey), stream.Definition.ShufflePartitions) ?? "0";

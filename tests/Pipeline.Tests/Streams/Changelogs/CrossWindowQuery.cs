@@ -13,7 +13,7 @@ internal sealed record CrossWindowQuery(string Sql, string Plain, bool IsBounded
     private const string Sessions = """
         select *, min(t) over (partition by k, s) as window_start, max(t) over (partition by k, s) + interval 20 seconds as window_end
         from (select *, sum(begins) over (partition by k order by t) as s
-            from (select *, (t >= lag(t) over (partition by k order by t) + interval 20 seconds) is not false as begins from ticks))
+            from (select *, (t > lag(t) over (partition by k order by t) + interval 20 seconds) is not false as begins from ticks))
         """;
 
     private static readonly (string From, string Group, string Plain)[] s_windows =

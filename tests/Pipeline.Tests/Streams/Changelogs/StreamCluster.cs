@@ -52,7 +52,7 @@ public sealed class StreamCluster : IAsyncLifetime
         var spec = JsonSerializer.SerializeToElement(await lowering.LowerAsync(name, null, isDefined: true, default));
         var stream = new StreamDefinition(name, 1, StreamStatus.Running, now, now, new StreamStart { Earliest = true }, false, 0, spec)
         {
-            StateLayout = StateLayout.Current,
+            StateLayout = StateLayout.Release16,
         };
         await using var compiled = await host.Get<StreamCompiler>().CompileAsync(name, spec, null, default, stream);
         var generations = host.Get<StreamGenerations>();

@@ -73,6 +73,29 @@ public sealed class StreamTaskTests : IDisposable
         Assert.Equal([new WindowResult(0, 10 * Second, 1, 0, 0), new WindowResult(0, 16 * Second, 1, 0, 1)], again.Windows);
     }
 
+    [Theory]
+    [InlineData(false, "[3]")]
+    [InlineData(true, "[1] [1] [1]")]
+    public async Task Close_EventsExactlyOneGapApart_AreOneSessionUnlessAReleaseStoredTheStream(bool isStored, string expected)
+    {
+        const string Sql = "select count(*) as n from trades group by symbol, session(time, '10s')";
+        var rules = new StreamRules { Layout = isStored ? StateLayout.Release16 : StateLayout.Current };
+        var source = StreamEvent.Source with { Rules = rules };
+        using var task = await StreamTask.OpenAsync(await StreamQuery.CompileAsync(Sql, source, [], default), Options, default);
+        var rows = new List<string>();
+
+        // The watermark reaches each session's end before the event of that time arrives.
+        foreach (var (number, watermark) in ((long[])[10, 20, 60]).Index())
+        {
+            await task.ApplyAsync(Batch(new StreamEvent(0, number, "A", 1, 1, number * 10 * Second)), default);
+            if (await task.CloseAsync(watermark * Second, default) is { Windows.Count: > 0 } closed)
+                rows.AddRange(await _rows.OfAsync(task, closed));
+            task.Confirm(0);
+        }
+
+        Assert.Equal(expected, string.Join(' ', rows));
+    }
+
     [Fact]
     public async Task Close_BeforeConfirm_GivesTheSameWindowsAgain()
     {

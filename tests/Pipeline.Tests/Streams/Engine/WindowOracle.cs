@@ -102,7 +102,8 @@ internal static class WindowOracle
                 var sessions = new List<List<StreamEvent>>();
                 foreach (var e in events)
                 {
-                    var reached = sessions.FindAll(s => s.Max(o => o.Time) + size > Math.Max(e.Horizon, e.Time) && s.Min(o => o.Time) < e.Time + size);
+                    var reached = sessions.FindAll(s =>
+                        s.Max(o => o.Time) + size is var end && end > e.Horizon && end >= e.Time && s.Min(o => o.Time) <= e.Time + size);
                     sessions.RemoveAll(reached.Contains);
                     sessions.Add([.. reached.SelectMany(s => s), e]);
                 }
