@@ -60,7 +60,10 @@ internal enum StateLayout
     /// <summary>The spelling of a query affects its plan, and rows are retracted through reference tables.</summary>
     Release12 = 1,
 
-    /// <summary>Events exactly one gap apart are in two sessions.</summary>
+    /// <summary>
+    /// Events exactly one gap apart are in two sessions, duplicates are found within ten minutes by default, and a timeout over changing
+    /// rows does not wait.
+    /// </summary>
     Release16 = 2,
 
     Current = 3,

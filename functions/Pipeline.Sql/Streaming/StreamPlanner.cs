@@ -51,7 +51,8 @@ internal static class StreamPlanner
     {
         var plan = new MaintainedRule(query).OverSources();
         if (await TimeoutJoins.FindErrorAsync(query) is not { } error) return plan;
-        return query.Rules.HasEarlierSemantics ? plan with { Defect = error.Reason } : throw error;
+        var isStored = query.Rules.HasEarlierSemantics || query.Rules.Layout <= StateLayout.Release16;
+        return isStored ? plan with { Defect = error.Reason } : throw error;
     }
 
     // A window that cannot close is one more key of running totals.

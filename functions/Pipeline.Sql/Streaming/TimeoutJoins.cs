@@ -11,6 +11,10 @@ internal static class TimeoutJoins
         + "ON b.id = a.id AND b.time BETWEEN a.time AND a.time + INTERVAL '10 minutes' WHERE b.id IS NULL. "
         + "Aggregate the result in a further view.";
 
+    private const string OfChanges = "This outer join or subquery has a deadline that it cannot wait for, because its rows come from a "
+        + "changing table or an aggregate. Each row would at once count as unmatched. To wait, join the events themselves, from a source "
+        + "without a primary key. To count the matches so far, move the time bounds into an aggregate's FILTER.";
+
     /// <summary>The error for a query that is about to store the rows of its sources; null if it has no such join.</summary>
     public static async Task<SqlException?> FindErrorAsync(BoundStream query)
     {
@@ -18,10 +22,11 @@ internal static class TimeoutJoins
         {
             foreach (var (preserved, optional) in SidesOf(node))
             {
-                if (!AreEvents(query, preserved) || !query.Changes(optional)) continue;
+                if (!query.Changes(preserved) || !query.Changes(optional)) continue;
                 var conditions = node.Expressions.Concat(optional.Descendants().OfType<FilterNode>().SelectMany(own => own.Conditions));
                 if (!await HasDeadlineAsync(query.Compiler, conditions, [.. preserved.Columns])) continue;
-                return new SqlException(SqlErrorKind.Forbidden, Message) { Code = ErrorCodes.NotSupported };
+                var message = AreEvents(query, preserved) ? Message : OfChanges;
+                return new SqlException(SqlErrorKind.Forbidden, message) { Code = ErrorCodes.NotSupported };
             }
         }
 
@@ -41,8 +46,8 @@ internal static class TimeoutJoins
     };
 
     // Changing tables and totals have no event time to wait for.
-    private static bool AreEvents(BoundStream query, PlanNode rows) => query.Changes(rows)
-        && query.Scans(rows).All(scan => !query.EventsOf(scan).Rules.HasDeletes)
+    private static bool AreEvents(BoundStream query, PlanNode rows) =>
+        query.Scans(rows).All(scan => !query.EventsOf(scan).Rules.HasDeletes)
         && !query.Stateful(rows).Exists(own => own is AggregateNode);
 
     private static async Task<bool> HasDeadlineAsync(

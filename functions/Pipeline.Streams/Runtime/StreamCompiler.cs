@@ -70,6 +70,8 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
             HasEarlierSemantics = (generation ?? replaced) is { HasCurrentSemantics: false } stored
                 && document.ValueKind == JsonValueKind.Object && StreamChanges.Same("query", stored.Spec, document),
         };
+        if (rules.Layout <= StateLayout.Release16 && spec.Deduplicate?.Within == TimeSpan.MaxValue)
+            spec = spec with { Deduplicate = spec.Deduplicate with { Within = TimeSpan.FromMinutes(10) } };
         spec = ChangingSources.Declare(spec with { Rules = rules }, faults);
         var query = await QueryAsync(spec, faults, cancellationToken);
         if (query is not null && ChangingSources.Imply(spec, query) is { } following)

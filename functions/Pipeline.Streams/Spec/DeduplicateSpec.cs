@@ -5,5 +5,5 @@ namespace Pipeline.Streams;
 /// it. Events without a value in any of the columns are all different.
 /// </summary>
 /// <param name="By">The columns that tell events apart.</param>
-/// <param name="Within">For how long of event time an event is remembered.</param>
+/// <param name="Within">For how long of event time an event is remembered; <see cref="TimeSpan.MaxValue"/> for ever.</param>
 public sealed record DeduplicateSpec(IReadOnlyList<string> By, TimeSpan Within);

@@ -51,12 +51,16 @@ internal static class StreamSpecReader
         var tables = ReadTables(reader);
         foreach (var joined in joins.Where(j => tables.Any(t => t.Key.Equals(j.Name, StringComparison.OrdinalIgnoreCase))))
             reader.Fault("join", $"'{joined.Name}' is also a name in 'tables'. Rename one of them.");
+        var rules = Own.Rules.Read(reader, names);
+        // A table is the sum of all its changes.
+        var changesRows = joins.Select(j => j.Events).Append(events with { Rules = rules })
+            .Any(source => source.Format.IsDebezium || source.Rules.PrimaryKey.Count > 0);
         return new StreamSpec(
             events.Hub, events.Format, events.Columns, events.EventTime, partitionKey,
             tables,
             reader.Read(Own.Query) ?? "",
             ScoreSpec.Read(reader.Read(Own.Score), isStream: true),
-            ReadStart(reader, Own.From),
+            ReadStart(reader, Own.From, isEarliestByDefault: changesRows),
             ReadWatermark(reader),
             ReadLate(reader),
             ReadDeduplicate(reader, names),
@@ -70,7 +74,7 @@ internal static class StreamSpecReader
             DefinedBy = DefinedBy.Read(reader),
             Joins = joins,
             Latency = reader.Read(Own.Latency),
-            Rules = Own.Rules.Read(reader, names),
+            Rules = rules,
         };
     }
 
@@ -117,13 +121,13 @@ internal static class StreamSpecReader
         return joins;
     }
 
-    private static StreamStart ReadStart(SpecReader reader, StartField field)
+    private static StreamStart ReadStart(SpecReader reader, StartField field, bool isEarliestByDefault = false)
     {
         var name = field.Word.Name;
         if (!reader.IsObject(name))
         {
-            var text = reader.Read(field.Word);
-            if (text is null or "now")
+            var text = reader.Read(field.Word) ?? (isEarliestByDefault ? "earliest" : "now");
+            if (text == "now")
                 return new StreamStart();
             if (text == "earliest")
                 return new StreamStart(Earliest: true);
@@ -307,7 +311,7 @@ internal static class StreamSpecReader
         if (by.Count == 0)
             section.Fault("by", "Specify the columns that identify an event.");
         CheckColumns(section, "by", by, columns);
-        var within = section.Read(Fields.Within);
+        var within = section.Read(Fields.Within) ?? TimeSpan.MaxValue;
         section.End();
         return new DeduplicateSpec(by, within);
     }
@@ -391,8 +395,8 @@ internal static class StreamSpecReader
 
         private static readonly SpecTable DeduplicateTable = new();
         public static readonly SpecField<IReadOnlyList<string>> By = DeduplicateTable.Texts("by", "The columns that identify an event.", maxCount: 16);
-        public static readonly SpecField<TimeSpan> Within = DeduplicateTable.Time("within", TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30), TimeSpan.FromMinutes(10),
-            "The deduplication window, in event time.");
+        public static readonly SpecField<TimeSpan?> Within = DeduplicateTable.Time("within", TimeSpan.FromMilliseconds(1),
+            TimeSpan.FromDays(30), "The deduplication window, in event time. Default: keys are never forgotten.");
 
         public SpecField<string?> Name { get; } = table.Text("name", "The stream's name, as in its URL.", maxLength: 200);
 
@@ -414,7 +418,8 @@ internal static class StreamSpecReader
 
         public SpecField<SpecReader?> Score { get; } = ScoreSpec.Declare(table, "A model that scores each row before it goes to the sinks.");
 
-        public StartField From { get; } = new(table, "from", "Where to start: earliest, now (the default), a time, or sequence numbers by partition.", required: false);
+        public StartField From { get; } = new(table, "from", "Where to start: earliest, now, a time, or sequence numbers by partition. "
+            + "Default: earliest with a primary key or the format debezium, and otherwise now.", required: false);
 
         public SpecField<SpecReader?> Watermark { get; } = table.Section("watermark", WatermarkTable, "How the watermark advances.");
 

@@ -103,8 +103,9 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
 
             using var document = JsonDocument.Parse(RowJson.Document(writer => json.Write(writer, row)));
             var status = number < output.Deleted ? "resolved" : "firing";
+            var bounds = window is { Start: 0, End: 0 } ? null : window;
             found.Add(new StreamAlert(
-                name, condition.Text, Micros.ToTime(window?.Start), Micros.ToTime(window?.End), window?.Revision ?? 0,
+                name, condition.Text, Micros.ToTime(bounds?.Start), Micros.ToTime(bounds?.End), window?.Revision ?? 0,
                 Micros.ToTime(output.EventTime), output.Origin.Place, document.RootElement.Clone())
             {
                 Status = FiresOnce ? status : null,

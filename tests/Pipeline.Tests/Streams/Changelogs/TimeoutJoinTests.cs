@@ -55,6 +55,27 @@ public sealed class TimeoutJoinTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("keyed")]
+    [InlineData("firsts")]
+    [InlineData("(select id, min(time) as time from desk group by id)")]
+    public async Task Timeout_OverChangingRows_IsRejected_AndTheAdvisedCountRuns(string rows)
+    {
+        await _app.RunAsync(
+            "create source keyed (id int primary key, time timestamp) with (hub = 'events', event_time = 'time')",
+            "create materialized view firsts as select id, min(time) as time from desk group by id");
+
+        var reply = await new ClusterSession(_app.Cluster).TryAsync(
+            $"create materialized view unfilled as select o.id from {rows} o left join fills f on {InTime} where f.id is null");
+
+        Assert.True(reply is Reply.Failed failed && failed.Message.Contains("changing table or an aggregate"), $"{reply}");
+        Send("order", 1, minute: 0);
+        Assert.Equal("1:0", await _app.RunAsync(
+            $"create materialized view n as select o.id, count(*) filter ({InTime}) as n from {rows} o left join fills f "
+                + "on f.id = o.id group by o.id",
+            "flush", "from n"));
+    }
+
+    [Theory]
     [InlineData(Direct)]
     [InlineData(OverViews)]
     [InlineData($"select o.id from ({Orders}) o left join ({Fills}) f on {InTime} where f.id is null")]
