@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Pipeline.EndToEnd.Fixtures;
 
@@ -38,6 +39,55 @@ public sealed class StreamEditTests(DashboardSite site)
         await Button(tab, "Delete stream").ClickAsync();
         await DashboardPage.SeesAsync(Link(tab, DashboardData.Stream));
         Assert.Equal(0, await Link(tab, "totals").CountAsync());
+    }
+
+    [Fact]
+    public async Task Create_UnderTheNameOfAStream_AsksBeforeItReplacesThat()
+    {
+        await using var app = await RunningApp.StartAsync();
+        await using var tab = await site.OpenAsync("/streams/+", app: app);
+        await CreateAsync("sum");
+        await tab.SeesAsync("generation 1");
+        await tab.GoAsync("/streams/+");
+
+        await CreateAsync("max");
+        await Button(tab, "Keep").ClickAsync();
+
+        Assert.Contains("sum(price)", await app.Http.GetStringAsync("api/streams/totals"), StringComparison.Ordinal);
+        await Button(tab, "Create stream").ClickAsync();
+        await Button(tab, "Replace stream").ClickAsync();
+        await tab.SeesAsync("generation 2");
+
+        async Task CreateAsync(string aggregate)
+        {
+            await tab.SeesAsync("The stream vwap can run.");
+            var spec = Spec($"select {aggregate}(price) as p from trades group by tumble(time, '1m')");
+            await tab.Page.GetByLabel("Spec (JSON").FillAsync(spec);
+            await tab.SeesAsync("The stream totals can run.");
+            await Button(tab, "Create stream").ClickAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Chart_OfTwoKeys_HasALineForEachPair_WithAGapForNull()
+    {
+        await using var app = await RunningApp.StartAsync();
+        await app.ExecuteAsync(
+            "create source s (shop text, till int, n int, t timestamp) with (hub = 'events', event_time = 't', partition_key = 'shop')",
+            "create materialized view sold as select shop, till as desk, sum(n) as n from s group by shop, till, tumble(t, '1 minute')");
+        var events = from minute in Enumerable.Range(0, 6)
+                     from till in Enumerable.Range(1, 2)
+                     let n = (minute, till) is (2, 1) ? "null" : $"{10 * till}"
+                     select $$"""{"shop": "a", "till": {{till}}, "n": {{n}}, "t": "2026-01-05T08:0{{minute}}:30Z"}""";
+        using var posted = await app.PostAsync($"[{string.Join(',', events)}]", "api/hubs/events/events");
+        await app.ExecuteAsync("flush");
+        using var flushed = await app.PostAsync("", "api/streams/sold/flush");
+
+        await using var tab = await site.OpenAsync("/streams/sold", app: app);
+
+        var chart = tab.Page.GetByRole(AriaRole.Img, new() { Name = "a · 1: from 10 to 10, min 10, max 10; a · 2: from 20 to 20" });
+        await Assertions.Expect(chart.Locator("path.series").First).ToHaveAttributeAsync("d", new Regex("^(M[^M]+){2}$"));
+        await Assertions.Expect(chart.Locator("path.series").Last).ToHaveAttributeAsync("d", new Regex("^M[^M]+$"));
     }
 
     [Fact]

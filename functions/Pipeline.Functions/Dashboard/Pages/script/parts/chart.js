@@ -82,7 +82,8 @@ export const gridLines = (ticks, texts, Y, left, W) => ticks.map((tick, i) => [
 
 /**
  * A line chart. Series: [{ name, points: [[x, y], …] }]. Options: label (what it shows), x ("time", or what x is), zero (y from 0),
- * whole (x has whole numbers only), height, legend, scatter (dots without lines), none (what is said where there is no value).
+ * whole (x has whole numbers only), height, legend, scatter (dots without lines), gaps (a line breaks at a point without a value),
+ * none (what is said where there is no value).
  */
 export const lines = (series, options) => {
   const H = options.height ?? 240;
@@ -116,8 +117,10 @@ export const lines = (series, options) => {
           const pixels = new Set(points.map(([x, y]) => `M${Math.round(X(x))} ${Math.round(Y(y))}h0`));
           return s("path", { class: "series dots", d: [...pixels].join(""), css: { stroke: colour(i) } });
         }
-        return [s("path", { class: "series", d: points.map(([x, y], at) => `${at ? "L" : "M"}${X(x).toFixed(1)} ${Y(y).toFixed(1)}`).join(""), css: { stroke: one.colour ?? colour(i) } }),
-          points.length === 1 ? s("circle", { cx: X(points[0][0]), cy: Y(points[0][1]), r: 3.5, css: { fill: one.colour ?? colour(i) } }) : null];
+        const runs = options.gaps ? runsOf(one.points) : [points], stroke = one.colour ?? colour(i);
+        const line = run => run.map(([x, y], at) => `${at ? "L" : "M"}${X(x).toFixed(1)} ${Y(y).toFixed(1)}`).join("");
+        return [s("path", { class: "series", d: runs.map(line).join(""), css: { stroke } }),
+          runs.filter(run => run.length === 1).map(([[x, y]]) => s("circle", { cx: X(x), cy: Y(y), r: 3.5, css: { fill: stroke } }))];
       }),
       cursor, dots);
 
@@ -146,6 +149,13 @@ export const lines = (series, options) => {
   // The same values keep their chart, so that who reads it is not disturbed.
   return responsive(`${options.label}:${all.length}:${all[0]}:${all.at(-1)}:${series.map(one => one.name)}:${y0}:${y1}`, paint);
 };
+
+// The stretches of a line between its points without a value.
+const runsOf = points => points.reduce((runs, point) => {
+  if (point.every(Number.isFinite)) runs.at(-1).push(point);
+  else runs.push([]);
+  return runs;
+}, [[]]);
 
 const describe = (series, options) => `${options.label}. ${series.slice(0, 6).map(one => {
   const values = one.points.map(([, y]) => y).filter(Number.isFinite);

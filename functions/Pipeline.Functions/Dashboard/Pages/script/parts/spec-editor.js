@@ -8,7 +8,8 @@ const PAUSE = 500;
 
 /**
  * An editor in a view, beginning with a text (or the promise of one). `what` says what is written: `back` (a link), `title`, `sub`, `action`, `examples`, `draft`,
- * `check(text, signal)`, which gives a plan or throws what is wrong, `start(text)`, and how a plan is shown: `summary(plan)`, a sentence, and `plan(plan)`, a card.
+ * `check(text, signal)`, which gives a plan or throws what is wrong, `start(text)`, which gives false if the person backs out,
+ * and how a plan is shown: `summary(plan)`, a sentence, and `plan(plan)`, a card.
  */
 export const specEditor = async (root, context, text, what) => {
   const state = { plan: null, faults: null, checking: false, starting: false };
@@ -57,8 +58,7 @@ export const specEditor = async (root, context, text, what) => {
     if (state.starting) return;
     state.starting = true;
     try {
-      await what.start(editor.value);
-      what.draft.forget();
+      if (await what.start(editor.value) !== false) what.draft.forget();
     } catch (error) {
       [state.plan, state.faults] = [null, error];
       draw();

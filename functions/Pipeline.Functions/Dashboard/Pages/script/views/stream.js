@@ -19,11 +19,19 @@ const RANGES = [[10, "10 min"], [60, "1 h"], [1440, "24 h"]];
 const point = (at, { eventsPerSecond, lag, watermark }) =>
   ({ at, rate: eventsPerSecond, lag: lag ?? NaN, behind: watermark ? (at - Date.parse(watermark)) / 1000 : NaN });
 
-// The column that names a line: the first string, or else a grouping key.
-const labelOf = (columns, plan) => {
+// The columns that name a line: the grouping keys, or else the first string.
+const labelsOf = (columns, windows, plan) => {
   const keys = plan?.flatMap(line => line.match(/^groups by (.*)/)?.[1].split(", ") ?? []) ?? [];
-  const text = columns.findIndex(column => column.type === "VARCHAR");
-  return text >= 0 ? text : columns.findIndex(column => keys.includes(column.name));
+  const where = test => columns.flatMap((column, i) => test(column) ? [i] : []);
+  if (keys.length === 0) return where(column => column.type === "VARCHAR").slice(0, 1);
+  const labels = where(column => keys.includes(column.name));
+  const groups = some => windows.reduce((sum, { rows }) => sum + new Set(rows.map(row => JSON.stringify(some.map(i => row[i])))).size, 0);
+  // A key that is renamed or computed is a string, or another column that tells the rows of a window apart.
+  for (const i of [...where(column => column.type === "VARCHAR"), ...where(column => column.type !== "VARCHAR")]) {
+    if (labels.length >= keys.length || labels.includes(i)) continue;
+    if (columns[i].type === "VARCHAR" || groups([...labels, i]) > groups(labels)) labels.push(i);
+  }
+  return labels.sort((a, b) => a - b);
 };
 
 const alertRow = ({ name, status, windowStart, windowEnd, eventTime, row }) => h("tr", {},
@@ -51,14 +59,14 @@ export default (root, context, { id }) => {
 
   const windowsCard = () => {
     const { columns, windows, current } = known.rows ?? known.windows;
-    const label = labelOf(columns, known.view?.plan);
-    const choices = columns.map((column, i) => ({ column, i })).filter(({ column, i }) => numeric.test(column.type) && i !== label);
+    const labels = labelsOf(columns, windows, known.view?.plan);
+    const choices = columns.map((column, i) => ({ column, i })).filter(({ column, i }) => numeric.test(column.type) && !labels.includes(i));
     const y = chosen.column ?? choices[0]?.i;
     const isTimed = windows.length > 0 && windows[0].end;
     const series = new Map();
     if (y !== undefined) for (const [order, window] of [...windows].reverse().entries()) for (const row of window.rows) {
-      const name = label >= 0 ? String(row[label]) : columns[y].name;
-      (series.get(name) ?? series.set(name, []).get(name)).push([isTimed ? Date.parse(window.end) : order, Number(row[y])]);
+      const name = labels.length > 0 ? labels.map(i => String(row[i])).join(" · ") : columns[y].name;
+      (series.get(name) ?? series.set(name, []).get(name)).push([isTimed ? Date.parse(window.end) : order, Number(row[y] ?? NaN)]);
     }
     const ranked = [...series].sort((a, b) => b[1].length - a[1].length || (a[0] < b[0] ? -1 : 1));
     const latest = current ? {} : windows[0];
@@ -69,7 +77,9 @@ export default (root, context, { id }) => {
           chosen.mode === "chart" && choices.length > 1 ? h("label", { class: "check" }, "Value", h("select", { onchange: event => { chosen.column = Number(event.target.value); draw(); } }, choices.map(({ column, i }) => h("option", { value: i, selected: i === y }, column.name)))) : null,
           tabs("Show as", [["chart", "Chart"], ["table", "Table"]], chosen.mode, mode => { chosen.mode = mode; draw(); }))),
       windows.length === 0 ? empty("streams", "No window has closed yet", "A window closes once the event-time watermark passes its end.")
-        : chosen.mode === "chart" ? h("div", { class: "body" }, lines(ranked.slice(0, LINES).map(([name, points]) => ({ name, points })), { label: `${columns[y]?.name ?? ""} by window`, x: isTimed ? "time" : "window", legend: true, none: "No numeric values to plot." }),
+        : chosen.mode === "chart" ? h("div", { class: "body" }, lines(ranked.slice(0, LINES).map(([name, points]) => ({ name, points })),
+          { label: `${columns[y]?.name ?? ""} by window`, x: isTimed ? "time" : "window", legend: true, gaps: true,
+            none: "No numeric values to plot." }),
           ranked.length > LINES && h("p", { class: "hint" }, `${LINES} of ${count(ranked.length)} groups; the table shows all.`))
         : [latest.end && h("p", { class: "body hint" }, `The window that ended ${moment(latest.end)}${latest.closedAt ? ` and was closed ${moment(latest.closedAt)}` : ""}, and those before it.`),
           firstRows("Windows", columns, current ?? windows.flatMap(window => window.rows))]);
