@@ -134,7 +134,11 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         if (node.HasUnknownSources) return $"Only operators may use {name}, because its lineage cannot be read.";
         var grantors = OwnerOf(node) is { } owner && !Owns(node) ? $"its owner {owner.Name} or an operator" : "an operator";
         if (node.Succession is not null && PrivilegeOn(node with { Succession = null }) >= privilege)
-            return $"{_user.Name} may read {name} only from the grant on, and this may show earlier rows. Ask {grantors} for them.";
+        {
+            return $"{_user.Name} may read {name} only from the grant on, and this may show earlier rows. Ask {grantors} for them, "
+                + "or to refresh or grant a copy that has them.";
+        }
+
         var more = privilege == Privilege.Modify && !IsClosed(node) ? " To drop or rename the table takes ALL." : "";
         return $"{_user.Name} lacks {AccessStatement.WordOf(privilege)} on {name}. Ask {grantors} to grant it.{more}";
     }
@@ -186,7 +190,7 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         {
             if (UsesOwnersRights(node) && !await MayOwnerReadAsync(node)) return node;
             var asRead = node.TableId is null || ReferenceEquals(node, root) ? node
-                : node with { Succession = node.Succession ?? earliest ?? await FindCopiedVersionAsync(node, nodes) };
+                : node with { Succession = node.Succession ?? await FindCopiedVersionAsync(node, nodes) ?? earliest };
             if (ReferenceEquals(node, root) || PrivilegeOn(asRead) > Privilege.None) continue;
             if ((await WalkAsync(Unopened(root), Unopened)).Exists(reached => ReferenceEquals(reached, node))) return asRead;
 
@@ -203,7 +207,7 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         var copies = nodes.FindAll(node => node.TableId != source.TableId && !Owns(node)
             && node.Ancestors.Contains(name, StringComparer.OrdinalIgnoreCase));
         if (copies.Count == 0 || name is null) return null;
-        var (copiedAt, grantedAt) = (copies.Min(copy => copy.CommittedAt), ReadableSince(source));
+        var (copiedAt, grantedAt) = (copies.Min(copy => copy.CopiedAt), ReadableSince(source));
         if (copiedAt >= grantedAt || copiedAt >= source.CommittedAt || grantedAt == DateTimeOffset.MaxValue) return null;
         return await graph.IsUnchangedBetweenAsync(name, copiedAt, grantedAt) ? null : new Succession(copiedAt);
     }

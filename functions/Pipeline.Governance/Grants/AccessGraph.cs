@@ -43,6 +43,7 @@ internal sealed class AccessGraph(
         var latest = await GetAllVersionsAsync(DataUse.Dataset(version.Name));
         if (succession is null && latest.Lineage == version.Metadata!.Configuration.GetValueOrDefault(TableLineage.Setting)) return this;
         var past = await WithLineageAsync(latest, version.Metadata!);
+        if (succession is not null) past = past with { CopiedAt = CopyTime.OfAllVersions(version.Metadata!) };
         var owners = latest.Sources.Where(edge => edge.Move is not null && edge.EndedAt > TableLineage.Of(version.Metadata).Revision)
             .Select(edge => edge with { EndedAt = null });
         return With(rules, [past with { Sources = [.. past.Sources, .. owners], Succession = succession, IsPlainView = false }]);
@@ -217,6 +218,7 @@ internal sealed class AccessGraph(
             Creator = IdentityOf(TableRules.CreatorOf(table)),
             OpenPrivilege = TableRules.IsEnabled(table, TableRules.WritesNeedGrant) ? Privilege.Select : Privilege.Modify,
             CommittedAt = table.CommittedAt,
+            CopiedAt = CopyTime.Of(table),
             Sources = [.. node.Sources, .. named.Select(subject => new SourceRef(subject))],
         };
     }

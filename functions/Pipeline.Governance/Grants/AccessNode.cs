@@ -32,6 +32,9 @@ internal sealed record AccessNode(string Subject)
     /// <summary>For a table, the time of its latest version.</summary>
     public DateTimeOffset CommittedAt { get; init; }
 
+    /// <summary>For a table, its <see cref="CopyTime"/>.</summary>
+    public DateTimeOffset CopiedAt { get; init; }
+
     /// <summary>If it stands for an earlier version, the end of that version.</summary>
     public Succession? Succession { get; init; }
 

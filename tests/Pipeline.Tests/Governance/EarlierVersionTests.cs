@@ -64,7 +64,7 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
         await _owner.RunAsync("create table fees as select 900 fee", "revoke all on fees from public");
         await _owner.RunAsync("create table old_fees as from fees", "create materialized view fee_view as from fees");
         await _owner.RunAsync("update fees set fee = 0", "create table new_fees as from fees", "grant select on fees to analyst");
-        await _owner.RunAsync("update fees set fee = 1");
+        await _owner.RunAsync("update fees set fee = 1", "update old_fees set fee = fee", "insert into old_fees from fees where false");
         _cluster.ExpireCaches();
 
         AssertIsDenied(await shared.Analyst.TryAsync("from old_fees"));
@@ -74,6 +74,23 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
         await _owner.RunAsync("refresh materialized view fee_view", "grant select on old_fees to analyst");
         _cluster.ExpireCaches();
         Assert.Equal("1 900", await shared.Analyst.RunAsync("from fee_view union all from old_fees"));
+        AssertIsDenied(await shared.Analyst.TryAsync("from fee_view at (version => 0)"));
+    }
+
+    [Fact]
+    public async Task Copy_ThatIsReplacedAfterTheGrant_OpensWithoutItsEarlierVersions_UntilOneIsRestored()
+    {
+        await _owner.RunAsync("create table tips as select 5 tip", "revoke all on tips from public", "create table tip_copy as from tips");
+        await _owner.RunAsync("update tips set tip = 0", "grant select on tips to analyst");
+        await _owner.RunAsync("create or replace table tip_copy as from tips");
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0", await shared.Analyst.RunAsync("from tip_copy"));
+        AssertIsDenied(await shared.Analyst.TryAsync("from tip_copy at (version => 0)"));
+
+        Assert.IsType<Reply.Done>(await _owner.SendAsync(HttpMethod.Post, "datasets/tip_copy/restore?version=0"));
+        _cluster.ExpireCaches();
+        AssertIsDenied(await shared.Analyst.TryAsync("from tip_copy"));
     }
 
     [Fact]

@@ -324,6 +324,7 @@ public sealed class TableCommitter(
         var review = await catalog.Access.BeginReviewAsync(change.Lineage is null ? [] : [dataset], ct);
         if (!await _preconditions.HoldAsync(relations, dataset, before, change, ct)) return CommitResult.Conflict;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        change = CopyTime.Stamp(change, before, now);
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. change.FileActions(now)];
         if (change.Repairs && actions.Count == 0) return new CommitResult.Committed(before!);
         if (change.Audit is { } audit)
