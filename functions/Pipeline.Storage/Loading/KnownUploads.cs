@@ -21,6 +21,7 @@ internal sealed record KnownUploads(IReadOnlySet<string> Unchanged, IReadOnlySet
     {
         var (records, mayHaveRows) = (FileRecords.Of(table), UploadOrigin.MayHaveRowsOf(table));
         var namesakes = new Lazy<ILookup<string, FileRecord>>(() => records.Values.ToLookup(file => DatasetUploads.WithoutId(file.Name)));
+        var byFileName = new Lazy<ILookup<string, FileRecord>>(() => records.Values.ToLookup(file => Path.GetFileName(file.Name)));
         var files = uploads.Select(file => (File: file, Earlier: EarlierOf(file).ToList())).Where(one => one.Earlier.Count > 0).ToList();
         if (files.Count == 0) return None;
 
@@ -47,11 +48,18 @@ internal sealed record KnownUploads(IReadOnlySet<string> Unchanged, IReadOnlySet
         IEnumerable<FileRecord> EarlierOf(Delivery file)
         {
             var own = records.GetValueOrDefault(file.Name) ?? (mayHaveRows(file.Name) ? new FileRecord(file.Name, 0, default) : null);
-            IEnumerable<FileRecord> others = file is { Source: not null, Terms.Appends: false }
-                ? FileRecords.BySource(table)[file.Source].Concat(namesakes.Value[file.Name]) : [];
-            return others.Append(own).OfType<FileRecord>().DistinctBy(one => one.Name);
+            if (file is not { Source: not null, Terms.Appends: false }) return own is null ? [] : [own];
+            var known = FileRecords.BySource(table)[file.Source].Concat(namesakes.Value[file.Name]).Append(own).OfType<FileRecord>()
+                .DistinctBy(one => one.Name).ToList();
+            return known.Count > 0 || file.Terms.IsCopy ? known
+                : byFileName.Value[Path.GetFileName(file.Name)].Where(other => MayBeFromAnotherLevel(file, other));
         }
     }
+
+    // Whether one of two files may have come with a folder, and the other by itself, from different places.
+    private static bool MayBeFromAnotherLevel(Delivery file, FileRecord other) =>
+        (other.Name.EndsWith($"/{file.Name}", StringComparison.Ordinal) || file.Name.EndsWith($"/{other.Name}", StringComparison.Ordinal))
+        && other.Source is not null && other.Source != Delivery.SourceOf(file.Terms, other.Name, file.Findings.Part);
 
     private static string Show(IEnumerable<string> names) => FileNames.Some([.. names.Select(RowOrigins.AsUploaded).Order()]);
 
@@ -66,7 +74,7 @@ internal sealed record KnownUploads(IReadOnlySet<string> Unchanged, IReadOnlySet
         }
 
         var when = target.At == default ? "" : FormattableString.Invariant($", loaded at {target.At.UtcDateTime:yyyy-MM-dd HH:mm} UTC,");
-        return new($"Dataset '{dataset}' has rows of '{target.ShownName()}'{when} with other content, and this file may be no "
-            + $"correction of it. {Append} To replace them, use --overwrite (over HTTP: append=1 or overwriteRows=1).");
+        return new($"Dataset '{dataset}' has rows of '{target.ShownName()}'{when} with other content. This file may correct "
+            + $"those, or be another one. {Append} To replace them, use --overwrite (over HTTP: append=1 or overwriteRows=1).");
     }
 }

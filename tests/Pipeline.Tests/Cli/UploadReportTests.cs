@@ -51,6 +51,38 @@ public sealed class UploadReportTests
             (await app.TryAsync("query", $"select sum(amount) from {table}", "-o", "csv", "--no-header")).Out.Trim();
     }
 
+    [Fact]
+    public async Task Upload_OfANameThatDiffersOnlyInItsFolders_NeedsAChoice()
+    {
+        await using var app = new AppFolder();
+        foreach (var folder in (string[])["shops/north", "mail", "moved/north"]) Directory.CreateDirectory(app[folder]);
+        app.Write("shops/north/s.csv", "amount\n1\n");
+        await app.RunAsync("upload", "shops", "sales");
+        app.Write("mail/s.csv", "amount\n2\n");
+        app.Write("moved/north/s.csv", "amount\n3\n");
+
+        foreach (var (path, sum) in new[] { ("mail/s.csv", "2"), ("moved", "3") })
+        {
+            Assert.Contains("--overwrite", (await app.TryAsync("upload", path, "sales")).Error, StringComparison.Ordinal);
+            await app.RunAsync("upload", path, "sales", "--overwrite");
+            Assert.Equal(sum, await app.QueryAsync("select sum(amount) from sales"));
+        }
+    }
+
+    [Fact]
+    public async Task Folder_ThatGainsAFileWithTheNameOfOneInASubfolder_HasBoth()
+    {
+        await using var app = new AppFolder();
+        Directory.CreateDirectory(app["shops/north"]);
+        app.Write("shops/north/s.csv", "amount\n1\n");
+        await app.RunAsync("upload", "shops", "sales");
+
+        app.Write("shops/s.csv", "amount\n100\n");
+        await app.RunAsync("upload", "shops", "sales");
+
+        Assert.Equal("101", await app.QueryAsync("select sum(amount) from sales"));
+    }
+
     [Theory]
     [InlineData("_march.csv")]
     [InlineData("april.dat")]
