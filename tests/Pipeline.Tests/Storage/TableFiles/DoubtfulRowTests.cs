@@ -18,6 +18,7 @@ public sealed class DoubtfulRowTests : IDisposable
 
     [Theory]
     [InlineData("r,s,n\nn,a,10\nn,Total Wine,20\nn,c,5\nn Total,,35\ns,d,1\n", "Line 5 is a subtotal", "keep=totals", "10 20 5 35 1")]
+    [InlineData("r,fare,mean,n\na,5,1.5,10\nb,7,2.5,20\nSubtotal,12,2,30\nc,1,1,1\n", "Line 4 is a subtotal", "keep=totals", "10 20 30 1")]
     [InlineData("day,n\n2026-01-01,10\n2026-01-02,20\n,30\n", "total of the rows above", "keep=totals", "10 20 30")]
     [InlineData("day,shop,n\n2026-01-01,a,10\n2026-01-02,b", "may be truncated", "keep=incomplete", "10 null")]
     [InlineData("day,shop,n\n2026-01-01,a,10\n2026-01-02,b,", "may be truncated", "keep=incomplete", "10 null")]

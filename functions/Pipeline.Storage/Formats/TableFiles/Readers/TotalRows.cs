@@ -70,14 +70,18 @@ internal sealed class TotalRows(TextDialect dialect, List<TextColumn> columns)
         return false;
     }
 
-    // A shop may be called Total, so all numbers of the row must be sums. Below a single row, equal numbers in a full row may be chance.
+    // A shop may be called Total, so all numbers of the row must be sums, or most of them beside an average. Below a single row, equal
+    // numbers in a full row may be chance.
     // An earlier labelled row was such a shop, or a subtotal that could not be recognised: the sums begin at the top, or after that row.
     private bool IsSubtotal(List<string> row)
     {
         var numbers = columns.Zip(row).Where(cell => TextValues.IsNumber(cell.Second)).ToList();
         var minCells = row.Contains("") ? 1 : 2;
-        return numbers.Count > 0
-            && (numbers.TrueForAll(n => n.First.Point.IsSum(n.Second, minCells) || n.First.Comma.IsSum(n.Second, minCells))
-                || numbers.TrueForAll(n => n.First.Point.IsSubtotal(n.Second, minCells) || n.First.Comma.IsSubtotal(n.Second, minCells)));
+        return AreSums((column, text, cells) => column.Point.IsSum(text, cells) || column.Comma.IsSum(text, cells))
+            || AreSums((column, text, cells) => column.Point.IsSubtotal(text, cells) || column.Comma.IsSubtotal(text, cells));
+
+        bool AreSums(Func<TextColumn, string, int, bool> isSum) => numbers.Count > 0
+            && (numbers.TrueForAll(n => isSum(n.First, n.Second, minCells))
+                || 2 * numbers.Count(n => isSum(n.First, n.Second, 2)) > numbers.Count);
     }
 }
