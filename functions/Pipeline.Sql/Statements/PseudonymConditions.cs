@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Sql;
 
-/// <summary>Rejects a condition that equates a pseudonymised column with a real value, which no stored row has.</summary>
+/// <summary>Rejects a condition that compares a pseudonymised column with a real value, which no stored row has.</summary>
 internal static partial class PseudonymConditions
 {
     /// <exception cref="SqlException">It does.</exception>
@@ -23,6 +23,6 @@ internal static partial class PseudonymConditions
         }
     }
 
-    [GeneratedRegex(@"\G\s*(?:==?|<>|!=|(?:not\s+)?in\s*\()\s*'(?!psn[0-9]+-|')", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"\G[\s)]*(?:==?|<>|!=|(?:not\s+)?(?:in\s*\(|i?like))\s*'(?!psn|')", RegexOptions.IgnoreCase)]
     private static partial Regex RealValue();
 }

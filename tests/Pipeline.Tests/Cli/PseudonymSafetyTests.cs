@@ -11,7 +11,11 @@ public sealed class PseudonymSafetyTests
     {
         await using var app = await WithPeopleAsync();
 
-        string[] statements = [$"delete from people where email = '{Anna}'", $"update people set n = 0 where email not in ('{Anna}')"];
+        string[] statements =
+        [
+            $"delete from people where email = '{Anna}'", $"update people set n = 0 where email not in ('{Anna}')",
+            $"delete from people where lower(email) = '{Anna}'", "delete from people where email like 'anna@%'",
+        ];
         foreach (var sql in statements)
             Assert.Contains("is pseudonymised", (await app.TryAsync("query", sql)).Error, StringComparison.Ordinal);
         var pseudonym = await app.QueryAsync("select email from people");
