@@ -88,13 +88,18 @@ public sealed partial class WorkerHttpTests(OfficialWorker worker) : IClassFixtu
         var jobs = (await worker.App.WorkerAsync()).Functions["ListJobs"].Bindings[0];
         Assert.Equal("Anonymous", jobs["authLevel"]!.GetValue<string>());
 
-        using var added = await worker.App.Http.PostAsync(new Uri("api/users/anna?expires=1d", UriKind.Relative), new StringContent("""{"role":"reader"}"""));
-        var key = JsonNode.Parse(await added.Content.ReadAsStringAsync())!["key"]!.GetValue<string>();
-        using var client = new HttpClient { BaseAddress = worker.App.Http.BaseAddress, DefaultRequestHeaders = { { "x-functions-key", key } } };
+        // Another test compares the audit logs of both, and may run later.
+        foreach (var http in new[] { worker.App.Http, worker.Embedded.Http })
+        {
+            using var role = new StringContent("""{"role":"reader"}""");
+            using var added = await http.PostAsync(new Uri("api/users/anna?expires=1d", UriKind.Relative), role);
+            var key = JsonNode.Parse(await added.Content.ReadAsStringAsync())!["key"]!.GetValue<string>();
+            using var client = new HttpClient { BaseAddress = http.BaseAddress, DefaultRequestHeaders = { { "x-functions-key", key } } };
 
-        Assert.Equal(200, (int)(await client.GetAsync(new Uri("api/jobs", UriKind.Relative))).StatusCode);
-        Assert.Equal(403, (int)(await client.GetAsync(new Uri("api/users", UriKind.Relative))).StatusCode);
-        Assert.Equal(204, (int)(await worker.App.Http.DeleteAsync(new Uri("api/users/anna", UriKind.Relative))).StatusCode);
+            Assert.Equal(200, (int)(await client.GetAsync(new Uri("api/jobs", UriKind.Relative))).StatusCode);
+            Assert.Equal(403, (int)(await client.GetAsync(new Uri("api/users", UriKind.Relative))).StatusCode);
+            Assert.Equal(204, (int)(await http.DeleteAsync(new Uri("api/users/anna", UriKind.Relative))).StatusCode);
+        }
     }
 
     private static string?[] Bodies(string method) => method is "GET" or "DELETE" or "HEAD" ? [null] : ["{}", "{ not json"];
