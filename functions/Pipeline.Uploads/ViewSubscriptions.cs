@@ -1,6 +1,7 @@
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
@@ -12,7 +13,7 @@ namespace Pipeline.Uploads;
 /// subscriptions are started here if their change has waited for a job.
 /// </summary>
 public sealed class ViewSubscriptions(
-    JobService jobs, JobReceipts receipts, IObjectStore store, DatasetListing datasets, ILoggerFactory loggers)
+    JobService jobs, JobReceipts receipts, IObjectStore store, DatasetListing datasets, ILogger<ViewSubscriptions> logger)
 {
     /// <summary>Starts each subscription that only refreshes views, if a source has a new version and its last job has ended.</summary>
     /// <remarks><c>MinuteTick</c> calls this every minute. Its own timer fires once a day.</remarks>
@@ -30,8 +31,7 @@ public sealed class ViewSubscriptions(
             }
             catch (Exception e) when (e is SpecException or StorageException { IsOutage: false })
             {
-                loggers.CreateLogger<ViewSubscriptions>()
-                    .LogWarning("The subscription {Spec} was rejected: {Faults}", subscription.Path, e.Message);
+                logger.LogWarning("The subscription {Spec} was rejected: {Faults}", subscription.Path, e.Message);
                 var faults = (e as SpecException)?.Faults ?? [new SpecFault("", e.Message)];
                 await receipts.WriteAsync(SubscribedRefresh.ReceiptOf(subscription), null, faults, cancellationToken);
             }
@@ -42,7 +42,8 @@ public sealed class ViewSubscriptions(
 
     private async Task StartWaitingAsync(DurableTaskClient client, List<Subscription> all, CancellationToken ct)
     {
-        var subscriptions = new Subscriptions(jobs, receipts, store, loggers.CreateLogger<Subscriptions>());
+        // One that is rejected is listed as a failed job.
+        var subscriptions = new Subscriptions(jobs, receipts, store, NullLogger<Subscriptions>.Instance);
         foreach (var dataset in await new SubscriptionTurns(jobs, receipts, store).TakeWaitingAsync(ct))
         {
             foreach (var manifest in (await new UploadManifests(store, datasets).FindLatestAsync(dataset, ct)).Latest)

@@ -22,6 +22,7 @@ internal sealed class StreamBinder(
 
     public async Task<BoundStream> BindAsync()
     {
+        SqlNesting.EnsureStack();
         var written = await ParseAsync();
         var hasCallsAcrossWindows = WindowedSelect.WithCallsAcrossWindows(written).Count > 0;
         if (!sources[0].Rules.HasEarlierSemantics) CrossWindowRewriter.Rewrite(_compiler, written, sql);

@@ -14,7 +14,6 @@ internal sealed record ColumnDefinition(string Name, string Type, bool IsNotNull
 {
     private const string CommentKey = "comment";
     private const string DefaultKey = "pipeline.default";
-    private const string PostgresTypeKey = "pipeline.postgresType";
 
     /// <summary>Its <see cref="Sql.PostgresType"/>; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -23,7 +22,7 @@ internal sealed record ColumnDefinition(string Name, string Type, bool IsNotNull
     public static ColumnDefinition Of(DeltaColumn column) =>
         new(column.Name, column.SqlType, !column.Nullable, DefaultOf(column), CommentOf(column)) { PostgresType = PostgresTypeOf(column) };
 
-    public static string? PostgresTypeOf(DeltaColumn column) => column.Metadata[PostgresTypeKey]?.ToString();
+    public static string? PostgresTypeOf(DeltaColumn column) => column.Metadata[ColumnRules.PostgresTypeKey]?.ToString();
 
     public static string? DefaultOf(DeltaColumn column) => column.Metadata[DefaultKey]?.ToString();
 
@@ -35,7 +34,7 @@ internal sealed record ColumnDefinition(string Name, string Type, bool IsNotNull
         var metadata = column.Metadata.DeepClone().AsObject();
         Set(metadata, DefaultKey, Default);
         Set(metadata, CommentKey, Comment);
-        Set(metadata, PostgresTypeKey, PostgresType);
+        Set(metadata, ColumnRules.PostgresTypeKey, PostgresType);
         return column with { Nullable = !IsNotNull, Metadata = metadata };
     }
 

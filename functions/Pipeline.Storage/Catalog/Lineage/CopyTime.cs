@@ -19,7 +19,7 @@ internal static class CopyTime
     public static TableChange Stamp(TableChange change, DeltaSnapshot? before, long now)
     {
         if (before is null || change is not ({ Sources.Count: > 0 } and ({ EndsSources: true } or { View: not null }))) return change;
-        var stamp = new DeltaTransaction { AppId = AppId, Version = change.Operation == "RESTORE" ? 0 : now };
+        var stamp = new DeltaTransaction { AppId = AppId, Version = DeltaOperations.IsRestore(change.Operation) ? 0 : now };
         return change with { Transactions = [.. change.Transactions, stamp] };
     }
 }

@@ -11,11 +11,14 @@ namespace Pipeline.Storage;
 /// <param name="IsNotNull">Whether it only forbids nulls in the column itself, which statistics can rule out.</param>
 internal sealed record ColumnRule(DeltaColumn Column, string Violation, string Problem, bool IsNotNull = false);
 
-/// <summary>The rules in a Delta schema: NOT NULL, also within nested types, and the lengths of <c>char</c> and <c>varchar</c>.</summary>
+/// <summary>The rules in a Delta schema: NOT NULL, also within nested types, lengths of strings, and the labels of enums.</summary>
 internal static partial class ColumnRules
 {
     /// <summary>Where Spark records the declared type of a column that the log calls a string.</summary>
     public const string DeclaredType = "__CHAR_VARCHAR_TYPE_STRING";
+
+    /// <summary>Where a column's <see cref="PostgresType"/> is recorded.</summary>
+    public const string PostgresTypeKey = "pipeline.postgresType";
 
     public static IEnumerable<ColumnRule> Of(DeltaColumn column)
     {
@@ -24,7 +27,7 @@ internal static partial class ColumnRules
             yield return new ColumnRule(column, $"{name} IS NULL", "no value, but the column is NOT NULL", IsNotNull: true);
         foreach (var (violation, problem) in Within(name, column.Type, column.Metadata, depth: 0))
             yield return new ColumnRule(column, violation, problem);
-        if (PostgresType.Parse(ColumnDefinition.PostgresTypeOf(column), column.SqlType) is { } type && type.Misfit(name) is { } misfit)
+        if (PostgresType.Parse(column.Metadata[PostgresTypeKey]?.ToString(), column.SqlType) is { } type && type.Misfit(name) is { } misfit)
         {
             var problem = type.IsEnum ? "a value that is no label of its enum" : $"a value that is padded, or too long for {type}";
             yield return new ColumnRule(column, $"{misfit} AND NOT regexp_matches({name}, '^psn[0-9]+-')", problem);
