@@ -26,7 +26,7 @@ internal sealed partial class RouteProbes(AccessHistory history, string archive)
         "GET openapi.json", "GET docs", "GET problems", "GET problems/{name}", "GET schemas", "GET schemas/{kind}", "GET health",
         "HEAD health", "GET metrics", "GET cluster", "GET pools", "GET hubs", "GET me", "GET groups", "GET grants", "POST grants",
         "PUT copies/{name}",
-        "POST hubs/{name}/events",
+        "POST hubs/{name}/events", "GET hubs/{name}/sources",
         "POST grid/volunteers", "GET grid/applications", "GET grid/key", "GET grid/statistics", "GET grid/leaderboard",
         "GET releases", "GET releases/{name}", "POST subjects/verify", "GET catalog/schemas", "POST preview", "GET operations/{id}",
         "GET datasets/{name}/deliveries",
