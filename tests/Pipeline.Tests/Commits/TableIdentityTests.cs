@@ -38,7 +38,10 @@ public sealed class TableIdentityTests(SharedCluster shared) : IClassFixture<Sha
         Assert.Equal(["granted"], await ReadableAsync("m", "m_backup", "granted", "derived"));
         await _sql.RunAsync("drop table m_backup", "grant select on m to analyst");
 
-        Assert.Equal(["m", "granted", "derived"], await ReadableAsync("m", "granted", "derived"));
+        // The copy has the row from before the grant, until it is made again.
+        Assert.Equal(["m", "granted"], await ReadableAsync("m", "granted", "derived"));
+        await _sql.RunAsync("create or replace table derived as from m");
+        Assert.Equal(["derived"], await ReadableAsync("derived"));
     }
 
     [Fact]
