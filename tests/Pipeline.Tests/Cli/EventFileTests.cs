@@ -127,7 +127,7 @@ public sealed class EventFileTests : IDisposable
     {
         string[] sources = [$"""{Columns}, "primaryKey": ["payer"]""", $"""{Columns}, "partitionKey": ["payee"]"""];
 
-        Assert.Contains("could lose their order", Assert.Throws<CliException>(() => Readers(sources[0]).ChooseKey("payee")).Message);
+        Assert.Equal("b", Readers(sources[0]).ChooseKey("payee")!.Of(JsonElement.Parse("""{"payer": "a", "payee": "b"}"""), 1));
         Assert.Contains("Remove --partition-key", Assert.Throws<CliException>(() => Readers(sources[1]).ChooseKey("payer")).Message);
         Assert.Contains("could lose their order", Assert.Throws<CliException>(() => Readers(sources).ChooseKey(null)).Message);
         var common = Readers(sources[0], $"""{Columns}, "primaryKey": ["payee"]""").ChooseKey(null);

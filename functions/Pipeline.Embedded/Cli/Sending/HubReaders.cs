@@ -110,12 +110,14 @@ internal sealed class HubReaders(IEnumerable<HubSourceView> sources)
             // A key without columns puts all events into one partition, which keeps the order of any number of primary keys.
             if (key is null && primary.DistinctBy(one => one.Fields, s_names).Count() > 1) return new DeclaredKey("", [], false);
             if (key is null) return primary.FirstOrDefault();
-            var fields = key is DeclaredKey own ? FieldsOf(own) : [field!];
+            // A field that the user names may well be the same in all changes of a row.
+            if (key is not DeclaredKey own) return key;
+            var fields = FieldsOf(own);
             if (primary.Find(one => fields.Except(FieldsOf(one), s_names).Any()) is not { } split) return key;
             throw new CliException(CliFault.InvalidInput(
                 $"The {split.Owner} has the primary key ({split.Fields}). Partitioned by ({string.Join(", ", fields)}), "
                 + "the changes of a row could lose their order. No event was sent.",
-                key is DeclaredKey { Owner: var owner } ? $"Give it the partition key of the {owner}." : $"Remove {KeyOption}."));
+                $"Give it the partition key of the {own.Owner}."));
         }
         catch (SpecException e)
         {
