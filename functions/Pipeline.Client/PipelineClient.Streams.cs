@@ -37,9 +37,13 @@ public partial class PipelineClient
     public Task<DeadLetters> GetDeadLettersAsync(string name, int top, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Get, string.Create(CultureInfo.InvariantCulture, $"{StreamPath(name)}/quarantine?top={top}"), null, ClientJson.Default.DeadLetters, cancellationToken);
 
-    /// <summary>Resends a stream's dead letters.</summary>
+    /// <summary>Has a stream read its dead letters again.</summary>
     public Task<ResentEvents> ResendDeadLettersAsync(string name, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, $"{StreamPath(name)}/quarantine/resend", null, ClientJson.Default.ResentEvents, cancellationToken);
+
+    /// <summary>Deletes a stream's dead letters, and accepts that its result lacks them.</summary>
+    public Task DiscardDeadLettersAsync(string name, CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Delete, $"{StreamPath(name)}/quarantine", null, cancellationToken);
 
     /// <summary>Gets the next rows of a live query over a hub's events; without a token, the rows of the last minute.</summary>
     public Task<JobResult> FollowEventsAsync(JsonElement query, int top, string? continuationToken, CancellationToken cancellationToken = default)

@@ -71,6 +71,10 @@ internal static class StreamEngineServices
             .AddSingleton<GenerationEnd>()
             .AddSingleton<StreamChanges>()
             .AddSingleton<StreamGenerations>()
+            .AddSingleton<InputHandover>()
+            .AddSingleton<LateCorrections>()
+            .AddSingleton<MissingEvents>()
+            .AddSingleton<DeadLetterService>()
             .AddSingleton<LogMove>()
             .AddSingleton<StaleRowGuard>()
             .AddSingleton<PartitionLeases>()
@@ -82,6 +86,7 @@ internal static class StreamEngineServices
             .AddSingleton(provider => new StreamRuntime(
                 provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>(),
                 provider.GetRequiredService<IPartitionOwnership>(), provider.GetRequiredService<StreamGenerations>(),
+                provider.GetRequiredService<LateCorrections>(),
                 runtime => hasPump ? ActivatorUtilities.CreateInstance<HubPump>(provider, runtime) : null))
             .AddSingleton<PartStore>()
             .AddSingleton<SourcePlanner>()
@@ -96,7 +101,8 @@ internal static class StreamEngineServices
                 provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
                 provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>(),
                 provider.GetRequiredService<SourceSetup>(), provider.GetRequiredService<LogMove>(),
-                provider.GetRequiredService<StreamStatusReader>(), provider.GetRequiredService<StaleRowGuard>()))
+                provider.GetRequiredService<StreamStatusReader>(), provider.GetRequiredService<StaleRowGuard>(),
+                provider.GetRequiredService<DeadLetterService>()))
             .AddSingleton(provider => new LiveQueries(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>())

@@ -138,7 +138,7 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken) => ShowAsync(name, () => _streams.StateAsync(name, cancellationToken));
 
-    /// <summary>Returns a stream's latest dead letters: events that could not be read.</summary>
+    /// <summary>Returns a stream's latest dead letters: events that could not be read, or were late.</summary>
     [Function("GetStreamQuarantine")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
@@ -150,7 +150,7 @@ public sealed class StreamFunctions
         CancellationToken cancellationToken) => ShowAsync(name, async () =>
             await _streams.FindAsync(name, cancellationToken) is null ? null : await _quarantine.LatestAsync(name, Responses.Top(request.Query, 100, 1_000), cancellationToken));
 
-    /// <summary>Resends dead letters to the stream's hub, after their sender or the stream has been fixed.</summary>
+    /// <summary>Has a stream read its dead letters again, after it has been fixed. No other stream gets them.</summary>
     [Function("ResendStreamQuarantine")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(ResentEvents))]
@@ -159,7 +159,23 @@ public sealed class StreamFunctions
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/streams/{name}/quarantine/resend")] HttpRequest request,
         string name,
         CancellationToken cancellationToken) => ShowAsync(name, async () =>
-            await _streams.FindAsync(name, cancellationToken) is { } stream ? new ResentEvents(name, stream.Hub, await _quarantine.ResendAsync(name, StreamDefinition.HubsOf(stream.Spec!.Value), cancellationToken)) : null);
+            await _streams.FindAsync(name, cancellationToken) is { } stream
+                ? new ResentEvents(name, stream.Hub, await _streams.DeadLetters.ResendAsync(name, cancellationToken)) : null);
+
+    /// <summary>Deletes a stream's dead letters, and accepts that its result lacks them, and the events that its hub has lost.</summary>
+    [Function("DiscardStreamQuarantine")]
+    [RequiresRole(Role.Operator)]
+    [Answers(204)]
+    [MayFail(ProblemTypes.Conflict)]
+    public async Task<IActionResult> DiscardAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/streams/{name}/quarantine")] HttpRequest request,
+        string name,
+        CancellationToken cancellationToken)
+    {
+        if (!await _streams.DiscardAsync(name, cancellationToken)) throw Unknown(name);
+        _runtime.Scheduler.AdoptSoon();
+        return new NoContentResult();
+    }
 
     private static async Task<IActionResult> ShowAsync<T>(string name, Func<Task<T?>> find) where T : class =>
         Responses.Ok(await find() ?? throw Unknown(name));

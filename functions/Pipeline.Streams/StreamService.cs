@@ -30,13 +30,18 @@ public sealed class StreamService
     internal StreamService(
         DefinitionStore definitions, StreamCompiler compiler, StreamCatalog catalog, StateStore states, SinkStates sinkStates,
         IPartitionLog log, StreamGenerations generations, GenerationEnd end, StreamChanges changes, StreamRuntime runtime,
-        Quarantine quarantine, TimeProvider time, SourceSetup sources, LogMove move, StreamStatusReader status, StaleRowGuard staleRows)
+        Quarantine quarantine, TimeProvider time, SourceSetup sources, LogMove move, StreamStatusReader status, StaleRowGuard staleRows,
+        DeadLetterService deadLetters)
     {
+        DeadLetters = deadLetters;
         (_definitions, _compiler, _catalog, _states, _sinkStates, _log) = (definitions, compiler, catalog, states, sinkStates, log);
         (_generations, _end, _changes, _runtime, _quarantine) = (generations, end, changes, runtime, quarantine);
         (_time, _sources, _move, _status, _staleRows) = (time, sources, move, status, staleRows);
         _replays = new ReplayGuard(changes, log);
     }
+
+    /// <summary>What resends and discards dead letters.</summary>
+    internal DeadLetterService DeadLetters { get; }
 
     /// <summary>Makes a stream, or changes it: see <see cref="StreamChanges"/>.</summary>
     /// <param name="name">Its name.</param>
@@ -182,6 +187,7 @@ public sealed class StreamService
         }
         await _end.RemoveChangelogAsync(name, cancellationToken);
         await _states.RemoveStreamAsync(name, _ => true, cancellationToken);
+        await _states.RemoveAsync([StateStore.ErasurePath(name)], cancellationToken);
         await _sinkStates.RemoveAsync(name, cancellationToken);
         await _definitions.ForgetPolicyAsync(name, cancellationToken);
         return true;
@@ -275,6 +281,15 @@ public sealed class StreamService
                 throw new SpecException($"/to/{number}",
                     $"Partition {number} has no event {last + 1} yet. Its last event is {range.Last}.");
         }
+    }
+
+    /// <summary>Accepts the loss of the events that a stream's result lacks.</summary>
+    /// <returns>False where there is no such stream.</returns>
+    internal async Task<bool> DiscardAsync(string name, CancellationToken cancellationToken)
+    {
+        if (await LoadAsync(name, cancellationToken) is not var (definition, _)) return false;
+        await DeadLetters.DiscardAsync(definition, cancellationToken);
+        return true;
     }
 
     /// <summary>How a stream stands; null where there is none.</summary>

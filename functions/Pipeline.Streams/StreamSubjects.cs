@@ -11,7 +11,8 @@ internal sealed class StreamSubjects(
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken)
     {
         var alerts = store.ListAsync(AlertStore.Container, "", cancellationToken).Select(f => f.Path.Split('/')[0]);
-        var events = store.ListAsync(Quarantine.Container, Quarantine.FolderOf("")[..^1], cancellationToken).Select(f => f.Path.Split('/')[1]);
+        var events = store.ListAsync(Quarantine.Container, DeadLetterFile.FolderOf("")[..^1], cancellationToken)
+            .Select(f => f.Path.Split('/')[1]);
         var streams = (await definitions.ListAsync(cancellationToken)).Select(s => s.Name).ToAsyncEnumerable();
         return await alerts.Concat(events).Concat(streams).Distinct().ToListAsync(cancellationToken);
     }
@@ -49,5 +50,6 @@ internal sealed class StreamSubjects(
     }
 
     private IAsyncEnumerable<ObjectInfo> FilesAsync(string name, CancellationToken cancellationToken) =>
-        store.ListAsync(AlertStore.Container, $"{name}/", cancellationToken).Concat(store.ListAsync(Quarantine.Container, Quarantine.FolderOf(name), cancellationToken));
+        store.ListAsync(AlertStore.Container, $"{name}/", cancellationToken)
+            .Concat(store.ListAsync(Quarantine.Container, DeadLetterFile.FolderOf(name), cancellationToken));
 }

@@ -51,8 +51,11 @@ public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Sin
     /// <summary>The stream cannot be started.</summary>
     public const string CannotRun = "cannot-run";
 
-    /// <summary>Many of the latest events cannot be read.</summary>
+    /// <summary>The result lacks events that could not be read.</summary>
     internal const string DeadLetters = "dead-letters";
+
+    /// <summary>The result lacks late events, and the stream does not correct it by itself.</summary>
+    internal const string LateEvents = "late-events";
 
     /// <summary>The scored rows differ from the model's training rows.</summary>
     internal const string Drift = "drift";

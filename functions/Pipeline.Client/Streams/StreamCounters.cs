@@ -4,7 +4,7 @@ namespace Pipeline.Streams;
 /// <param name="Events">Events read, regardless of outcome.</param>
 /// <param name="Late">Events that arrived after their windows were final.</param>
 /// <param name="DeadLettered">Events that could not be read and were dead-lettered to quarantine.</param>
-/// <param name="Dropped">Events rejected because the state was full, and late events that were discarded.</param>
+/// <param name="Dropped">Events rejected because the state was full, and late events that the spec says to drop.</param>
 /// <param name="Duplicates">Events identified as duplicates by their keys.</param>
 /// <param name="Lost">Events that the hub deleted before they were read.</param>
 public sealed record StreamCounters(long Events = 0, long Late = 0, long DeadLettered = 0, long Dropped = 0, long Duplicates = 0, long Lost = 0)

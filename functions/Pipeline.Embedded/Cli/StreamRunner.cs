@@ -33,12 +33,11 @@ internal sealed class StreamRunner(CliContext context, AppConnection app, Stream
             await app.Client.FlushStreamAsync(stream.Name, context.Interrupted);
             return sent;
         });
-        var after = (await ReadAsync()).Counters;
-        var refused = after.DeadLettered - before.Counters.DeadLettered;
-        var why = $"'stream dead-letters {stream.Name}' shows why.";
-        if (refused > 0 && refused >= after.Events - before.Counters.Events)
-            throw new CliException(CliFault.Conflict($"No event could be read: {Shown.Count(refused, "dead letter")}.", why));
-        if (refused > 0) context.Note($"{Shown.Count(refused, "event")} could not be read: {why}");
+        var missing = (await ReadAsync()).Alarms
+            .Where(alarm => alarm.Kind is StreamAlarm.DeadLetters or StreamAlarm.LateEvents or StreamAlarm.EventsLost)
+            .Select(alarm => alarm.Message).ToList();
+        if (missing.Count > 0)
+            throw new CliException(CliFault.Conflict($"Stream {stream.Name} lacks events.", string.Join(' ', missing)));
     }
 
     // A stream that somebody holds back would let this wait for ever.

@@ -3,7 +3,8 @@ namespace Pipeline.Sql;
 /// <summary>What decides which keys a result has.</summary>
 /// <param name="Query">The plan without the parts that only compute other columns. Where two are equal, so are their keys.</param>
 /// <param name="Tables">The reference tables in it.</param>
-internal sealed record KeyOrigin(string Query, IReadOnlyList<string> Tables);
+/// <param name="CountsRows">Whether it aggregates or ranks rows, so that one more row may remove a key.</param>
+internal sealed record KeyOrigin(string Query, IReadOnlyList<string> Tables, bool CountsRows);
 
 /// <summary>What the columns of a stream's result depend on.</summary>
 internal sealed class ResultLineage(BoundStream query, IReadOnlyList<ColumnSchema> result)
@@ -29,7 +30,7 @@ internal sealed class ResultLineage(BoundStream query, IReadOnlyList<ColumnSchem
         while (!countsRows && plan.Descendants().OfType<ProjectNode>().FirstOrDefault(DropsLookup)?.Input is JoinNode lookup)
             plan = StreamShape.Prune(StreamShape.Replace(plan, lookup, lookup.Left));
         var tables = plan.Descendants().OfType<ScanNode>().Select(scan => scan.Table.Name);
-        return new KeyOrigin(SqlNode.Statement(Normalize(plan).Select(columns)), [.. References.Intersect(tables)]);
+        return new KeyOrigin(SqlNode.Statement(Normalize(plan).Select(columns)), [.. References.Intersect(tables)], countsRows);
     }
 
     // Only for comparing: projections that compute nothing are left out, and windows are written as calls.

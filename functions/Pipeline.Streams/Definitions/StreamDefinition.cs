@@ -71,6 +71,18 @@ public sealed record StreamDefinition(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal DeliveredRows? DeliveredRows { get; init; }
 
+    /// <summary>How far the generation before had emitted its results; null for nothing.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal EmittedResults? Emitted { get; init; }
+
+    /// <summary>Of a generation that late events have begun: the last one that something else has begun; otherwise null.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal CorrectedGeneration? Corrects { get; init; }
+
+    /// <summary>How far the events that needed a correction were behind the watermark at most, in microseconds.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long Lateness { get; init; }
+
     /// <summary>The TRUNCATEs that the generation begins behind, by partition; null for none.</summary>
     [JsonInclude]
     internal IReadOnlyDictionary<int, TruncatePosition>? Truncations { get; init; }
@@ -134,3 +146,13 @@ internal sealed record DeliveredRows(int Generation, long Version, long Watermar
     /// <inheritdoc cref="PartitionState.Views"/>
     public IReadOnlyDictionary<int, ViewCheckpoint>? Views { get; init; }
 }
+
+/// <summary>What a generation emits again as soon as it has read what the one before had read.</summary>
+/// <param name="Generation">The generation.</param>
+/// <param name="Watermark">The event time up to which results were emitted, some of them early.</param>
+internal sealed record EmittedResults(int Generation, long Watermark);
+
+/// <summary>The generation whose results the later ones correct. They leave those of earlier ones as they are.</summary>
+/// <param name="Generation">Its number.</param>
+/// <param name="From">Where it began, with the start of the first window that it computed.</param>
+internal sealed record CorrectedGeneration(int Generation, StreamStart From);

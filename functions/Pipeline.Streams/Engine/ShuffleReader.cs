@@ -8,7 +8,14 @@ namespace Pipeline.Streams;
 /// <param name="Batches">The number of batches that they have become.</param>
 /// <param name="Earliest">The watermark that completes the first of their windows.</param>
 /// <param name="HasLate">Whether any is of late events.</param>
-internal sealed record ShuffledRows(long Rows, long Kept, long Batches, long Earliest, bool HasLate);
+/// <param name="Behind">Those with a window that is forgotten.</param>
+internal sealed record ShuffledRows(long Rows, long Kept, long Batches, long Earliest, bool HasLate, BehindHorizon Behind);
+
+/// <summary>Rows or events that have come through a shuffle after some of their results were final.</summary>
+/// <param name="Count">How many they are.</param>
+/// <param name="Earliest">The earliest of their times.</param>
+/// <param name="LeftOut">How many of them count in no result at all.</param>
+internal readonly record struct BehindHorizon(long Count, long Earliest, long LeftOut);
 
 /// <summary>Appends the files of a <see cref="ShuffleWriter"/> to a window state.</summary>
 internal sealed class ShuffleReader : IDisposable
@@ -38,8 +45,10 @@ internal sealed class ShuffleReader : IDisposable
         var offset = plan.IsOrdered ? $"row_number() OVER (PARTITION BY {group} ORDER BY rowid) - 1" : "CAST(0 AS BIGINT)";
         var rows = $"(SELECT *, {offset} AS {Offset} FROM {Table})";
         var earliest = $"coalesce(min(greatest({sql.FirstCompleteAt}, {WindowSql.Horizon} + 1)), {SqlText.Number(long.MaxValue)})";
+        var isBehind = $"{sql.FirstCompleteAt} <= {StatementValues.Fifth}";
         _measure = session.Prepare($"SELECT count(*), count(*) FILTER ({isOpen}), coalesce(max({Offset}), 0) + 1, "
-            + $"CAST({earliest} AS BIGINT), coalesce(max({WindowSql.Horizon}), {WindowSql.NoHorizon}) FROM {rows}");
+            + $"CAST({earliest} AS BIGINT), coalesce(max({WindowSql.Horizon}), {WindowSql.NoHorizon}), "
+            + $"count(*) FILTER ({isBehind}), coalesce(min({plan.Pane}) FILTER ({isBehind}), 0)::BIGINT FROM {rows}");
         _append = session.Prepare(appendSql($"(SELECT * FROM {rows} WHERE {isOpen})"));
         _scratch = new ScratchTable(session, Table);
     }
@@ -59,7 +68,8 @@ internal sealed class ShuffleReader : IDisposable
             ReadOnlySpan<long> values = [.. appendValues, horizon];
             var counts = _measure.Read(CancellationToken.None, values)[0];
             _append.Run(CancellationToken.None, values);
-            return new ShuffledRows(counts[0], counts[1], counts[2], counts[3], HasLate: counts[4] > long.MinValue);
+            return new ShuffledRows(counts[0], counts[1], counts[2], counts[3], HasLate: counts[4] > long.MinValue,
+                new BehindHorizon(counts[5], counts[6], LeftOut: counts[0] - counts[1]));
         }
         finally
         {

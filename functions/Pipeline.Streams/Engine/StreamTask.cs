@@ -205,7 +205,11 @@ public sealed class StreamTask : IDisposable
     /// <param name="source">The partition that they come from; those of one partition must come in order.</param>
     /// <param name="cancellationToken">Stops before the work.</param>
     /// <returns>Rows that were left out because their windows are forgotten: their partition was taken for idle.</returns>
-    public async Task<long> ApplyPartialsAsync(ReadOnlyMemory<byte> parquet, int source, CancellationToken cancellationToken)
+    public async Task<long> ApplyPartialsAsync(ReadOnlyMemory<byte> parquet, int source, CancellationToken cancellationToken) =>
+        (await MergePartialsAsync(parquet, source, cancellationToken)).LeftOut;
+
+    /// <summary>The same, and says which rows have come after some of their windows were forgotten.</summary>
+    internal async Task<BehindHorizon> MergePartialsAsync(ReadOnlyMemory<byte> parquet, int source, CancellationToken cancellationToken)
     {
         _unmeasuredBytes += parquet.Length;
         var file = _context.FileOf("partials");
@@ -281,7 +285,10 @@ public sealed class StreamTask : IDisposable
     /// restart: restore with that position, close by that watermark, publish and confirm before taking in more events; then a window
     /// comes with the revision that it had.
     /// </remarks>
-    /// <param name="watermark">The watermark, in microseconds since 1970-01-01 UTC. While it is before the last one, which was ahead of the events, corrections wait.</param>
+    /// <param name="watermark">
+    /// The watermark, in microseconds since 1970-01-01 UTC. While it is before the last one, which was ahead of the events, the corrections
+    /// of open windows wait.
+    /// </param>
     /// <param name="cancellationToken">Stops before the work.</param>
     public Task<WindowResults> CloseAsync(long watermark, CancellationToken cancellationToken)
     {
@@ -337,6 +344,23 @@ public sealed class StreamTask : IDisposable
     /// <summary>The watermark that gives out all windows, also corrections of those that were closed ahead of the events; null where there is no state.</summary>
     internal long? CompletionOfAll() => CompletionOf(1) is { } last ? Math.Max(last, ClosedTo + Delay) : null;
 
+    /// <summary>
+    /// A watermark that is ahead of the events, but no further than their windows need. All windows up to it count as emitted, so those
+    /// of later events would otherwise wait for it.
+    /// </summary>
+    /// <param name="wanted">How far ahead it may be.</param>
+    /// <param name="watermark">The watermark of the events.</param>
+    internal long AheadOf(long watermark, long wanted)
+    {
+        if (wanted <= watermark || Query.IsTotal || Query.State?.EmptyStateSql is not null) return Math.Max(wanted, watermark);
+        var needed = Windows?.CompletionOfAll() is { } last ? Query.Window!.ClosingFrom(last) + Delay : watermark;
+        return Math.Max(watermark, Math.Min(wanted, Math.Max(needed, CorrectionsDueAt ?? needed)));
+    }
+
+    /// <summary>The watermark that emits the corrections which wait; null if none do.</summary>
+    internal long? CorrectionsDueAt =>
+        !Query.IsTotal && Windows is { } windows && windows.Revision > windows.Closed.Revision ? ClosedTo + Delay : null;
+
     /// <summary>The watermark before which closing emits nothing, unless events arrive; null if no watermark emits anything.</summary>
     internal long? NextClosing()
     {
@@ -345,7 +369,7 @@ public sealed class StreamTask : IDisposable
         if (Query.IsTotal) return Query.TimeColumn == EventBatch.EnqueuedTimeColumn ? windows.NextExpiry() : null;
         if (ClosedTo < long.MinValue / 2) return windows.Rows > 0 ? ClosedTo : null;
         // Corrections wait until the watermark is back where windows were closed.
-        if (windows.Revision > windows.Closed.Revision) return ClosedTo + Delay;
+        if (CorrectionsDueAt is { } due) return due;
         var emitsEmptyWindows = Query.State?.EmptyStateSql is not null && Position.FirstPane is not null;
         if (!emitsEmptyWindows && !(CompletionOf(1) > ClosedTo + Delay)) return null;
         var next = Query.Window!.ClosingFrom(ClosedTo + 1) + Delay;

@@ -73,9 +73,11 @@ internal sealed class WindowCloser : IDisposable
             _isEmpty = true;
         }
 
+        // Windows were closed ahead of the events. Their corrections wait until one of those windows is complete.
         if (watermark < _state.Closed.Watermark)
         {
-            return WindowResults.None;
+            if (!_state.HasCompleteCorrection(watermark)) return WindowResults.None;
+            watermark = _state.Closed.Watermark;
         }
 
         var results = WindowResults.None;

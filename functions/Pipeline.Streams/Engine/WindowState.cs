@@ -44,6 +44,7 @@ internal sealed class WindowState : IDisposable
     private readonly ShuffleReader _shuffled;
     private readonly long _quarter;
     private (long Rows, long Keys, long Horizon) _counted;
+    private ((long Batch, long Rows, long Merges) Of, long? Watermark) _completion;
     private long _delivered;
     private long _filed;
     private long _forgotten;
@@ -154,14 +155,15 @@ internal sealed class WindowState : IDisposable
     /// <summary>Appends partial results that came from another task.</summary>
     /// <param name="file">The Parquet file.</param>
     /// <param name="source">The partition that they came from.</param>
-    /// <returns>Rows that were left out, because their windows are forgotten.</returns>
-    public long AppendFile(string file, int source)
+    /// <returns>The rows with windows that are forgotten.</returns>
+    public BehindHorizon AppendFile(string file, int source)
     {
         var firstBatch = Batch + 1;
         var read = _shuffled.Append(file, Position.Horizon, [firstBatch, Closed.Watermark, Revision + 1, source]);
         _sql.HasLate |= read.HasLate;
         Appended(read.Kept, read.Earliest <= Closed.Watermark, read.Batches);
-        return read.Rows - read.Kept + (_window.Kind == StreamWindowKind.Session && read.HasLate ? Delete(_sql.LateRows(firstBatch)) : 0);
+        var ofClosedSessions = _window.Kind == StreamWindowKind.Session && read.HasLate ? Delete(_sql.LateRows(firstBatch)) : 0;
+        return read.Behind with { LeftOut = read.Behind.LeftOut + ofClosedSessions };
     }
 
     /// <summary>A query that reads columns of a state from files. Files of earlier versions have no <see cref="WindowSql.Horizon"/>.</summary>
@@ -323,6 +325,18 @@ internal sealed class WindowState : IDisposable
     public long? CompletionOf(double share) => _session.Read(
         $"SELECT quantile_disc({_sql.LastCompleteAt}, {share.ToString("R", CultureInfo.InvariantCulture)}) FROM {WindowSql.State}",
         reader => reader.Read() && !reader.IsDBNull(0) ? reader.GetInt64(0) : default(long?));
+
+    /// <summary>The watermark that completes all rows; null where there are none.</summary>
+    public long? CompletionOfAll()
+    {
+        if (_completion.Of != (Batch, Rows, Merges)) _completion = ((Batch, Rows, Merges), CompletionOf(1));
+        return _completion.Watermark;
+    }
+
+    /// <summary>Whether a correction waits to be given out, although a watermark has completed its windows.</summary>
+    public bool HasCompleteCorrection(long watermark) => Revision > Closed.Revision && _session.Count(
+        $"(FROM {WindowSql.State} WHERE {WindowSql.Revision} > {SqlText.Number(Closed.Revision)} "
+        + $"AND {_sql.LastCompleteAt} <= {SqlText.Number(watermark)} LIMIT 1)") > 0;
 
     /// <summary>The start of the earliest window that is not forgotten; null where nothing was ever forgotten.</summary>
     public long? OldestOpen()

@@ -4,7 +4,7 @@ namespace Pipeline.Streams;
 /// Takes the events of one partition in their order and decides about each by itself: known already, poison, late, or for the query.
 /// So what becomes of an event does not depend on how deliveries are cut.
 /// </summary>
-internal sealed class EventIntake
+internal sealed partial class EventIntake
 {
     // Event Hubs takes no larger ones; other hubs might.
     /// <summary>The size of the largest event that is read.</summary>
@@ -68,6 +68,10 @@ internal sealed class EventIntake
         _startTime = BeginsAfter is null && start.Time is { } time ? Micros.Of(time) : long.MinValue;
         _partition = partition;
         _keepsLate = spec.Late.Dataset is not null;
+        _late = spec.Late;
+        (Disorder, Reread, Missed) = (state.Disorder, state.Reread, state.Late);
+        _rereadDelay = spec.Late.Corrects ? Math.Max(_delay, state.Disorder) : _delay;
+        _countedBefore = state.Counters;
         // What the shuffle finds late is in partial rows by then, and cannot go to a side output.
         _judgesSessions = isShuffled && _keepsLate;
         var schema = EventDecoder.SchemaOf(spec);
@@ -84,7 +88,11 @@ internal sealed class EventIntake
         Watermark = state.Watermark;
         _horizon = state.Position.Horizon;
         Counters = state.Counters;
+        if (LastSequence >= Reread?.Last) Reread = null;
     }
+
+    /// <summary>Whether an event without a time is unreadable. Otherwise it counts, and leaves the watermark as it is.</summary>
+    public bool NeedsTime { get; init; } = true;
 
     /// <summary>Whether a TRUNCATE throws <see cref="TableTruncatedException"/>. Otherwise it is a dead letter.</summary>
     public bool StopsAtTruncate { get; init; }
@@ -128,7 +136,7 @@ internal sealed class EventIntake
     /// <summary>All that was counted, that of the state included.</summary>
     public StreamCounters Counters
     {
-        get => _placed == 0 ? field : field with { Events = field.Events + _placed };
+        get => Reread is { IsCorrection: true } ? _countedBefore : _placed == 0 ? field : field with { Events = field.Events + _placed };
         private set => (field, _placed) = (value, 0);
     }
 
@@ -163,8 +171,25 @@ internal sealed class EventIntake
         Uncommitted++;
         LastSequence = taken.SequenceNumber;
         LastEnqueued = taken.Enqueued;
-        if (taken.Enqueued < _startTime)
-            return;
+        if (taken.Enqueued >= _startTime)
+            Decide(taken);
+        if (Reread is not null)
+            EndRereadIfDone();
+    }
+
+    /// <summary>Takes a dead letter once more. The position stays.</summary>
+    /// <param name="letter">The event.</param>
+    /// <param name="isCounted">Whether the counters have it as a dead letter.</param>
+    public void Retake(in StreamEvent letter, bool isCounted)
+    {
+        IsDirty = true;
+        Uncommitted++;
+        if (isCounted) Counters = Counters with { Events = Counters.Events - 1, DeadLettered = Counters.DeadLettered - 1 };
+        Decide(letter);
+    }
+
+    private void Decide(in StreamEvent taken)
+    {
         string? reason = null;
         if (_format.Rows is null || taken.Body.Length > MaxEventBytes
             || (_key is { IsInProperties: true } && PrimaryKey.IsTombstone(taken.Body.Span)))
@@ -219,9 +244,6 @@ internal sealed class EventIntake
         return isLate ? time : null;
     }
 
-    private long Horizon =>
-        _window is not null && Watermark is { } watermark ? _window.ClosingAt(Math.Max(watermark - _allowed, _horizon)) : long.MinValue;
-
     // An update is a retraction and an insert. Its second half is checked before its first counts.
     private void Take(in StreamEvent change, IReadOnlyList<(ReadOnlyMemory<byte> Body, string? Fault)> records, int index)
     {
@@ -253,18 +275,29 @@ internal sealed class EventIntake
         // Late means: behind the watermark as it was before this event.
         var horizon = Horizon;
         if (IsLate(time, horizon))
+        {
             TakeLate(taken, time);
+            if (!_keepsLate && !_late.Drops) Miss(taken, time);
+        }
         else
-            Accept(taken, _window?.FirstCompleteAt(time) <= horizon ? horizon : long.MinValue);
+        {
+            var hasClosedWindows = _window?.FirstCompleteAt(time) <= horizon;
+            Accept(taken, hasClosedWindows ? horizon : long.MinValue);
+            if ((hasClosedWindows || IsBeforeReplay(time)) && _late.Corrects) Miss(taken, time);
+        }
         _placed++;
-        if (_latest is null)
+        if (_latest is null || taken.SequenceNumber < _firstPlaced)
             _firstPlaced = taken.SequenceNumber;
         if (_latest is null || time > _latest)
             _latest = time;
         if (MaxEventTime is null || time > MaxEventTime)
         {
             MaxEventTime = time;
-            if (!_hasViewWatermark) AdvanceTo(time - _delay);
+            if (!_hasViewWatermark) AdvanceTo(time - (Reread is null ? _delay : _rereadDelay));
+        }
+        else if (MaxEventTime.Value - time > Disorder)
+        {
+            Disorder = MaxEventTime.Value - time;
         }
     }
 
@@ -289,6 +322,8 @@ internal sealed class EventIntake
     public void Skip(long lastLost, long lost)
     {
         LastSequence = lastLost;
+        EndRereadIfDone();
+        _countedBefore = _countedBefore with { Lost = _countedBefore.Lost + lost };
         Counters = Counters with { Lost = Counters.Lost + lost };
         IsDirty = true;
     }
@@ -318,6 +353,7 @@ internal sealed class EventIntake
         ClearBatch();
         Late.Clear();
         Poison.Clear();
+        LateLetters.Clear();
         Uncommitted = 0;
         _latest = null;
         IsDirty = false;
@@ -340,6 +376,8 @@ internal sealed class EventIntake
         // A delete need not have a time, and does not move the watermark then.
         if (_key is { IsDelete: true } && (own ?? 0) == 0)
             own = MaxEventTime ?? taken.Enqueued;
+        if (!NeedsTime)
+            own ??= MaxEventTime ?? 0;
         if (own is not { } eventTime)
             return _timeExpression is null ? "the event has no event time" : $"eventTime returns no time for the event: {_timeExpression}";
         time = eventTime;
@@ -349,11 +387,6 @@ internal sealed class EventIntake
                 + $"{Micros.ToTime(taken.Enqueued):u}, when the hub received it"
             : null;
     }
-
-    // Other events may keep a session open for one that is older than the gap: that is seen once it is among them.
-    private bool IsLate(long time, long horizon) => _window is null
-        ? Watermark is { } watermark && time + _reach < watermark - _allowed
-        : _window.LastCompleteAt(time) <= horizon && (_window.Kind != StreamWindowKind.Session || _judgesSessions);
 
     private void Accept(in StreamEvent taken, long horizon)
     {
@@ -367,22 +400,5 @@ internal sealed class EventIntake
             batch.Columns[^1].Append(micros);
         else
             batch.Columns[^1].AppendNull();
-    }
-
-    private void TakeLate(in StreamEvent taken, long time)
-    {
-        Batch.Discard();
-        Counters = Counters with { Late = Counters.Late + 1 };
-        if (!_keepsLate)
-        {
-            Counters = Counters with { Dropped = Counters.Dropped + 1 };
-            return;
-        }
-        // Late events are few: reading one again costs less than copying columns for all.
-        _decoder.Decode(taken.Body.Span, Late);
-        _properties.Append(taken, Late);
-        if (_times is not null)
-            AppendTime(Late, time);
-        Late.Add(taken.SequenceNumber, taken.Enqueued);
     }
 }

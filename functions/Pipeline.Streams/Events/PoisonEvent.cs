@@ -17,6 +17,11 @@ internal sealed record PoisonEvent(
     /// <summary>The <see cref="Partition"/> of a row that a sink has rejected.</summary>
     public const int OfSink = -1;
 
+    /// <summary>The event as it was read.</summary>
+    public StreamEvent ToEvent() => new(
+        Body is null ? Convert.FromBase64String(BodyBase64 ?? "") : Encoding.UTF8.GetBytes(Body), SequenceNumber, Micros.Of(EnqueuedTime),
+        Offset);
+
     /// <summary>Makes the line of an event.</summary>
     /// <param name="partition">The partition of the hub.</param>
     /// <param name="refused">The event.</param>

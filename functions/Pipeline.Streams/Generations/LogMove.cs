@@ -118,6 +118,8 @@ internal sealed class LogMove(StreamGenerations generations, WorkerServices serv
         LastEnqueued = null,
         LastRecord = null,
         Marks = [],
+        Reread = null,
+        DiscardedTo = null,
         Alarms = [.. state.Alarms.Where(alarm => alarm.Kind != StreamAlarm.OtherHub)],
     };
 

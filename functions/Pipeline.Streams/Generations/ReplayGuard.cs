@@ -61,7 +61,9 @@ internal sealed class ReplayGuard(StreamChanges changes, IPartitionLog log)
         var origin = LastSkipped(stream.Origin ?? stream.From, number);
         var isInherited = stream.CatchUpTo is not null
             && (origin != LastSkipped(stream.From, number) || TotalsUpdate.Rewindable(old).Contains(source));
-        var first = !isInherited && state.Marks is [var mark, ..] ? mark.First : origin + 1;
+        var marks = old.Query is { IsWindowed: true, IsTotal: false } && LastSkipped(from, number) < origin
+            ? await changes.MarksAsync(old, number, state, ct) : state.Marks;
+        var first = !isInherited && marks is [var mark, ..] ? mark.First : origin + 1;
         first = Math.Max(first, LastSkipped(from, number) + 1);
         if (stream.Truncations?.TryGetValue(number, out var truncate) == true)
             first = Math.Max(first, truncate.Sequence + 1);

@@ -28,6 +28,9 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 {
     private const string Lacks = " The first rows may be missing events from before the change; to recompute all rows, rewind to the earliest event.";
 
+    // Windows with different offsets may never start together.
+    private const int MaxCommonSteps = 100;
+
     // What tells which events there are, and what is in them. The columns may become more.
     private static readonly string[] s_events = ["hub", "format", "properties", "eventTime", "partitionKey", "join", "tables",
         "deduplicate", "primaryKey", "appendOnly", "process"];
@@ -100,7 +103,22 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
             return new StreamChange($"It continues with the next events.{(changed.Query.HasHistory ? Lacks : "")}", await BehindAsync(old, now, cancellationToken));
         if (hasSameEvents && KeepsColumns(old.Spec, document) && active.Compiled.Result.SequenceEqual(changed.Result) && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey))
             return new StreamChange("It keeps its open windows.");
-        return new StreamChange("It restarts at the first event of its oldest open window.", await OldestOpenAsync(active, now, cancellationToken), IsReplay: true);
+        var oldest = await OldestOpenAsync(active, now, open => StartOfBoth(active.Query, changed.Query, open), cancellationToken);
+        return new StreamChange("It restarts at the first event of its oldest open window.", oldest, IsReplay: true);
+    }
+
+    // The start of the first new window with events of an open one. It cuts no old window, whose events would then count twice.
+    private static long StartOfBoth(StreamQuery old, StreamQuery changed, long open)
+    {
+        if (old.IsTotal || changed is not { IsTotal: false, Window: { } after } || after.IsLike(old.Window!)) return open;
+        var since = after.OldestOpen(open);
+        if (old.Window!.Kind != StreamWindowKind.Tumbling || after.Kind != StreamWindowKind.Tumbling) return since;
+        for (var (step, start) = (0, since); step < MaxCommonSteps; step++, start = after.OldestOpen(old.Window.OldestOpen(start)))
+        {
+            if (old.Window.OldestOpen(start) == start) return start;
+        }
+
+        return since;
     }
 
     /// <summary>Whether a spec makes the same rows of the same events as the stored one.</summary>
@@ -140,7 +158,7 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
             return wish;
         var places = await LoadAsync(stream.Definition, cancellationToken);
         var hasWindows = stream.Query is { IsWindowed: true, IsTotal: false };
-        var open = hasWindows ? await OpenWindowsAsync(stream, places, cancellationToken) : [];
+        var open = hasWindows ? await OpenWindowsAsync(stream, places, start => start, cancellationToken) : [];
         var (after, since) = (new Dictionary<int, long>(), new Dictionary<int, long>());
         var wished = stream with { Definition = stream.Definition with { From = wish, IsReplay = true, UpdatedAt = now } };
         foreach (var number in await stream.InputsAsync(log, cancellationToken))
@@ -229,20 +247,38 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     }
 
     /// <summary>The first events of the oldest open windows.</summary>
-    public async Task<StreamStart> OldestOpenAsync(ActiveStream stream, DateTimeOffset now, CancellationToken cancellationToken)
+    /// <param name="stream">The stream as it runs.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="earlier">Given the start of the oldest open window, the event time from which windows are wanted again.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task<StreamStart> OldestOpenAsync(
+        ActiveStream stream, DateTimeOffset now, Func<long, long> earlier, CancellationToken cancellationToken)
     {
         var old = stream.Definition;
         var places = await LoadAsync(old, cancellationToken);
-        var open = await OpenWindowsAsync(stream, places, cancellationToken);
-        var (after, since) = (Begun(old), new Dictionary<int, long>());
-        foreach (var (place, state) in places.Where(p => p.Key.Stage == StreamStage.Input))
-        {
-            if (open.TryGetValue(place.Partition, out var own))
-                (after[place.Partition], since[place.Partition]) = own;
-            else if (state.ReplayedSince is { } replayed)
-                since[place.Partition] = replayed;
-        }
+        var open = await OpenWindowsAsync(stream, places, earlier, cancellationToken);
+        var (after, since) = (Begun(old), old.From.Since?.ToDictionary() ?? []);
+        foreach (var (partition, own) in open) (after[partition], since[partition]) = own;
         return old.From with { Time = old.From.Earliest ? null : old.From.Time ?? now, After = after, Since = since };
+    }
+
+    /// <summary>The event of an input partition behind which its log has all events of a time or later.</summary>
+    public async Task<long> LastBeforeAsync(ActiveStream stream, int partition, PartitionState state, long time, CancellationToken ct) =>
+        LogMark.FirstSince(await MarksAsync(stream, partition, state, ct), time) - 1
+        ?? (state.LastSequence >= 0 ? state.LastSequence : Begun(stream.Definition).GetValueOrDefault(partition, -1));
+
+    /// <summary>The marks of an input partition, with one for the events before its replay if it has none of those.</summary>
+    public async Task<IReadOnlyList<LogMark>> MarksAsync(ActiveStream stream, int partition, PartitionState state, CancellationToken ct)
+    {
+        var old = stream.Definition;
+        if (ReplayedSince(stream, partition, state) is not { } since
+            || (state.Marks is [var first, ..] && first.First <= Begun(old).GetValueOrDefault(partition, -1)))
+            return state.Marks;
+        var (source, number) = HubPartition.Of(partition);
+        var beginning = stream.Spec.From.Earliest ? 0
+            : await log.FirstSinceAsync(old.Hubs[source], number, stream.Spec.From.Time ?? old.CreatedAt, ct);
+        return state.Marks is [var own, ..] && own.First <= beginning ? state.Marks
+            : [new LogMark(beginning, since - GapOf(stream) - 1), .. state.Marks];
     }
 
     /// <summary>The last commits of a stream's partitions.</summary>
@@ -254,8 +290,9 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         return places;
     }
 
-    // By partition, behind which event the oldest open window begins, and when.
-    private async Task<Dictionary<int, (long After, long Since)>> OpenWindowsAsync(ActiveStream stream, Dictionary<StreamPlace, PartitionState> places, CancellationToken cancellationToken)
+    // By partition, behind which event the oldest open window begins, and when. A partition that has closed no window has no entry.
+    private async Task<Dictionary<int, (long After, long Since)>> OpenWindowsAsync(
+        ActiveStream stream, Dictionary<StreamPlace, PartitionState> places, Func<long, long> earlier, CancellationToken cancellationToken)
     {
         long? together = null;
         foreach (var place in stream.Shuffles)
@@ -264,15 +301,23 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         foreach (var (place, state) in places.Where(p => p.Key.Stage == StreamStage.Input))
         {
             var oldest = stream.Compiled.IsShuffled ? together : await OldestOpenAsync(stream, place, state, cancellationToken);
-            if (oldest is { } open and > long.MinValue && state.Marks.Count > 0)
-            {
-                // Of a session, the events just before are wanted too: they tell whether it had begun.
-                var earliest = open - (stream.Query.Window!.Kind == StreamWindowKind.Session ? stream.Query.Window.Size : 0);
-                found[place.Partition] = ((LogMark.FirstSince(state.Marks, earliest) ?? state.LastSequence + 1) - 1, Math.Max(open, state.ReplayedSince ?? long.MinValue));
-            }
+            var replayed = ReplayedSince(stream, place.Partition, state);
+            // The states of earlier versions have no marks.
+            var open = Math.Max(state.Marks.Count > 0 ? oldest ?? long.MinValue : long.MinValue, replayed ?? long.MinValue);
+            if (open == long.MinValue) continue;
+            var since = earlier(open);
+            found[place.Partition] = state.Marks.Count == 0 && since == open
+                ? (Begun(stream.Definition).GetValueOrDefault(place.Partition, -1), since)
+                : (await LastBeforeAsync(stream, place.Partition, state, since - GapOf(stream), cancellationToken), since);
         }
         return found;
     }
+
+    // Of a session, the events just before are wanted too: they tell whether it had begun.
+    private static long GapOf(ActiveStream stream) => stream.Query.Window is { Kind: StreamWindowKind.Session } session ? session.Size : 0;
+
+    private static long? ReplayedSince(ActiveStream stream, int partition, PartitionState state) => state.ReplayedSince
+        ?? (stream.Definition.IsReplay && stream.Definition.From.Since?.TryGetValue(partition, out var since) == true ? since : null);
 
     private async Task<long?> OldestOpenAsync(ActiveStream stream, StreamPlace place, PartitionState state, CancellationToken cancellationToken)
     {

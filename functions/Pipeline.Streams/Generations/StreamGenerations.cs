@@ -5,7 +5,7 @@ namespace Pipeline.Streams;
 
 /// <summary>Stores a stream's definition, and begins its generations. The caller has suspended the stream.</summary>
 internal sealed class StreamGenerations(
-    StreamCompiler compiler, StreamCatalog catalog, GenerationEnd end, StreamChanges changes, WorkerServices services)
+    StreamCompiler compiler, StreamCatalog catalog, GenerationEnd end, StreamChanges changes, InputHandover inputs, WorkerServices services)
 {
     /// <summary>Stores a definition, and ends the generation before it.</summary>
     /// <exception cref="ConflictException">The stored one is not the version that it replaces.</exception>
@@ -56,26 +56,35 @@ internal sealed class StreamGenerations(
     /// <param name="next">The new definition.</param>
     /// <param name="retained">The sources whose stored rows remain valid.</param>
     /// <param name="cancellationToken">Cancels the work.</param>
+    /// <param name="corrects">If it begins only for the sake of late events, the generation that it corrects.</param>
     public async Task<StreamDefinition> BeginAsync(
-        ActiveStream? old, string etag, StreamDefinition next, IReadOnlyList<int> retained, CancellationToken cancellationToken)
+        ActiveStream? old, string etag, StreamDefinition next, IReadOnlyList<int> retained, CancellationToken cancellationToken,
+        CorrectedGeneration? corrects = null)
     {
         if ((await services.Definitions.FindAsync(next.Name, cancellationToken))?.ETag != etag)
             throw Conflict(next);
         // An attempt that failed may have left first states.
         await services.States.RemoveStreamAsync(next.Name, generation => generation == next.Generation, cancellationToken);
-        next = next with { CatchUpTo = null };
-        if (old is not null)
+        next = next with { CatchUpTo = null, Corrects = corrects, Emitted = null };
+        if (old is null)
         {
-            await using var compiled = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, next);
-            next = await LayOutAsync(next, compiled with { GathersEvents = next.GathersEvents }, cancellationToken);
-            next = await WithAlertHistoryAsync(old, next, compiled, cancellationToken);
+            await WriteAsync(old, next, etag, cancellationToken);
+            return next;
         }
-        if (old is not null && (old.Query.IsTotal || next.Truncations is not null))
+
+        await using var compiled = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, next);
+        var planned = compiled with { GathersEvents = next.GathersEvents };
+        next = await LayOutAsync(next, planned, cancellationToken);
+        next = await WithAlertHistoryAsync(old, next, compiled, cancellationToken);
+        if (old.Query.IsTotal || next.Truncations is not null)
         {
             DataFlow.Enter(old.Compiled.Use(old.Name));
             next = await SeedAsync(old, next, retained, cancellationToken);
         }
+        var hasLateness = old.Compiled.HasLateness || compiled.HasLateness;
+        if (hasLateness) next = await inputs.SeedAsync(old, new ActiveStream(next, "", planned), cancellationToken);
         await WriteAsync(old, next, etag, cancellationToken);
+        if (hasLateness) await inputs.ForgetIncludedAsync(next, cancellationToken);
         return next;
     }
 
@@ -102,7 +111,7 @@ internal sealed class StreamGenerations(
         var truncations = old.Truncations?.ToDictionary() ?? [];
         truncations[truncate.Partition] = truncate.Position;
         // Windows that have closed stay as they are, as with any other change that comes late.
-        var since = stream.Query.IsTotal ? null : (await changes.OldestOpenAsync(stream, now, cancellationToken)).Since;
+        var since = stream.Query.IsTotal ? null : (await changes.OldestOpenAsync(stream, now, open => open, cancellationToken)).Since;
         var next = old with
         {
             Generation = old.Generation + 1,
@@ -155,8 +164,8 @@ internal sealed class StreamGenerations(
         return loss is null ? next : null;
     }
 
-    // All views begin again, and hubs continue with their stored rows.
-    private async Task ReadSnapshotsAsync(ActiveStream stream, CancellationToken ct)
+    /// <summary>Begins a generation in which all views begin again, and hubs continue with their stored rows.</summary>
+    public async Task ReadSnapshotsAsync(ActiveStream stream, CancellationToken ct)
     {
         var (old, now) = (stream.Definition, services.Time.GetUtcNow());
         List<int> hubs = [.. old.Hubs.Index().Where(source => !ViewHub.Is(source.Item)).Select(source => source.Index)];

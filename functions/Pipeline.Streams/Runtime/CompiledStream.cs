@@ -9,7 +9,7 @@ namespace Pipeline.Streams;
 /// <param name="Query">Its query.</param>
 /// <param name="Scorer">What scores its rows; null where nothing does.</param>
 /// <param name="Sinks">Its sinks, in the spec's order.</param>
-/// <param name="LateSink">What takes its late events; null where they are dropped.</param>
+/// <param name="LateSink">What takes its late events; null without a side output.</param>
 internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowScorer? Scorer, IReadOnlyList<IStreamSink> Sinks, IStreamSink? LateSink) : IAsyncDisposable
 {
     /// <summary>The columns of what goes to the sinks: the query's, and those of the model.</summary>
@@ -41,6 +41,16 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     /// <summary>Whether an output may well replace earlier rows that only the table of its first sink knows.</summary>
     public bool ChangesOnlyInTable =>
         !Query.IsTotal && (Sinks is [UpsertSink, ..] || (Query.IsWindowed && Spec.Late.Allowed > TimeSpan.Zero));
+
+    /// <summary>
+    /// Whether the query, or a bound of its state, depends on the times of a source's events. A table's rows have them as their versions.
+    /// </summary>
+    public bool NeedsTime(StreamSpec source) => Query is { HasHistory: true } or { IsWindowed: true, IsTotal: false }
+        || Spec.State.Ttl is not null || source.Deduplicate?.Within < TimeSpan.MaxValue || source.Rules.HasDeletes
+        || Query.State?.Table is not null;
+
+    /// <summary>Whether an event can come too late for it.</summary>
+    public bool HasLateness => Query is { HasHistory: true } or { IsWindowed: true, IsTotal: false };
 
     /// <summary>Whether all of its output may wait for the commit interval of datasets.</summary>
     public bool WritesOnlyDatasets => Sinks.Count > 0 && Sinks.All(sink => sink is DatasetSink or UpsertSink);

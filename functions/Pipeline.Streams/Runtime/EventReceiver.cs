@@ -22,12 +22,12 @@ internal sealed class EventReceiver(ActiveStream stream, int source)
     /// <summary>Reads events.</summary>
     /// <param name="bytes">What was sent.</param>
     /// <param name="horizon">Windows that were complete by then are forgotten.</param>
-    /// <returns>How many events all of whose windows are forgotten; these are left out.</returns>
-    public int Read(ReadOnlyMemory<byte> bytes, long horizon)
+    /// <returns>The events with windows that are forgotten. Those that have no others are left out.</returns>
+    public BehindHorizon Read(ReadOnlyMemory<byte> bytes, long horizon)
     {
         Batch.Clear();
         _events.Clear();
-        var late = 0;
+        var (late, behind, earliest) = (0, 0, long.MaxValue);
         for (var at = 0; at < bytes.Length;)
         {
             var header = bytes.Span[at..];
@@ -40,17 +40,20 @@ internal sealed class EventReceiver(ActiveStream stream, int source)
             _ = tombstone is null ? _decoder.Decode(body.Span, Batch) : tombstone.AppendTombstone();
             at = bytes.Length - _properties.Read(bytes.Span[at..], Batch).Length;
             tombstone?.MarkTombstone();
-            if ((stream.Query is { HasHistory: false, Window: { } window } && window.Kind != StreamWindowKind.Session && window.LastCompleteAt(time) <= horizon) || time + stream.Query.Reach(source) < horizon)
+            var window = stream.Query.HasHistory ? null : stream.Query.Window;
+            var isBehind = window is null ? time + stream.Query.Reach(source) < horizon : window.FirstCompleteAt(time) <= horizon;
+            if (isBehind) (behind, earliest) = (behind + 1, Math.Min(earliest, time));
+            if (isBehind && (window is null || (window.Kind != StreamWindowKind.Session && window.LastCompleteAt(time) <= horizon)))
             {
                 late++;
                 continue;
             }
             if (_spec.TimeExpression is not null)
                 Batch.Columns[^1].Append(time);
-            Batch.Add(sequence, enqueued, stream.Query is { HasHistory: false, Window: { } next } && next.FirstCompleteAt(time) <= horizon ? Math.Max(own, horizon) : own);
+            Batch.Add(sequence, enqueued, isBehind ? Math.Max(own, horizon) : own);
             _events.Add(new StreamEvent(body, sequence, enqueued, null));
         }
         Batch.Discard();
-        return late;
+        return new BehindHorizon(behind, earliest, late);
     }
 }

@@ -72,11 +72,14 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
     /// <summary>Adds the output of a time without events to the next commit, and returns whether that is needed.</summary>
     public virtual Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken) => Task.FromResult(false);
 
+    /// <summary>Adds the corrections of windows that were emitted early to the next commit, and returns whether that is needed.</summary>
+    public virtual Task<bool> CorrectAsync(CancellationToken cancellationToken) => Task.FromResult(false);
+
     /// <summary>Adds the output of the end of the input to the next commit, and returns whether that is needed.</summary>
     public abstract Task<bool> FinishAsync(CancellationToken cancellationToken);
 
     /// <summary>The last commit of the partition, moved on to what it has taken since.</summary>
-    public PartitionState Position(DateTimeOffset now) => session.State with
+    public PartitionState Position() => session.State with
     {
         LastSequence = intake.LastSequence,
         LastEnqueued = intake.LastEnqueued,
@@ -89,12 +92,18 @@ internal abstract class InputMode(PartitionSession session, EventIntake intake)
         Watermark = intake.Watermark,
         Counters = intake.Counters,
         CommitMarks = session.Stream.Compiled.IsShuffled ? CommitMark.Next(session.State) : null,
-        DeadLetters = DeadLetterShare.Next(session.State, intake.Counters, now),
+        Late = intake.Missed,
+        Disorder = session.Stream.Compiled.HasLateness ? intake.Disorder : 0,
+        Reread = intake.Reread,
     };
 
     /// <summary>An output with the times of the events that it comes from.</summary>
     public OutboxEntry OfEvents(OutboxEntry entry) =>
         entry with { EventTime = intake.MaxEventTime ?? 0, Enqueued = intake.LastEnqueued ?? 0 };
+
+    /// <summary>The watermark up to which a step emits.</summary>
+    protected long? EmitsUpTo => intake.Watermark is not { } watermark ? null
+        : session.WithEmittedBefore(watermark, hasJustCaughtUp: session.State.Reread is not null && intake.Reread is null);
 
     protected virtual bool EndsWindow(StreamWindow window, long watermark, bool isCurrent, bool isStretched) => false;
 }
@@ -107,9 +116,12 @@ internal sealed class LocalRows(PartitionSession session, EventIntake intake) : 
 
     public override DateTimeOffset? DueAt => Session.IdleClock.DueAt;
 
-    public override Task EmitAsync(CancellationToken cancellationToken) =>
-        Intake.Batch.Count > 0 || ViewHub.Is(Session.Spec.Hub)
+    public override Task EmitAsync(CancellationToken cancellationToken)
+    {
+        if (EmitsUpTo is { } emitted) Intake.AdvanceTo(emitted);
+        return Intake.Batch.Count > 0 || ViewHub.Is(Session.Spec.Hub) || Session.State.Reread is not null
             ? Session.AddRowsAsync(Intake.Watermark, OfEvents, cancellationToken) : Task.CompletedTask;
+    }
 
     public override async Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken)
     {
@@ -136,11 +148,14 @@ internal sealed class LocalWindows(PartitionSession session, EventIntake intake)
 
     public override DateTimeOffset? DueAt => DueTime.Of(Session.Task.NextClosing(), Intake.Watermark, Session.State.LastArrival);
 
-    public override Task EmitAsync(CancellationToken cancellationToken) => CloseAsync(Intake.Watermark, cancellationToken);
+    public override Task EmitAsync(CancellationToken cancellationToken) => CloseAsync(EmitsUpTo, cancellationToken);
+
+    public override Task<bool> CorrectAsync(CancellationToken cancellationToken) => CloseAsync(Session.CorrectionsDueAt, cancellationToken);
 
     // Windows come early, as if event time went on with the clock.
     public override async Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken) =>
-        silence >= Session.Spec.Watermark.Idle && await CloseAsync(Intake.Watermark + Micros.Of(silence), cancellationToken);
+        silence >= Session.Spec.Watermark.Idle && Intake.Watermark is { } watermark
+        && await CloseAsync(Session.Task.AheadOf(watermark, watermark + Micros.Of(silence)), cancellationToken);
 
     public override Task<bool> FinishAsync(CancellationToken cancellationToken) =>
         CloseAsync(Session.Stream.Query.IsTotal ? 0 : Session.Task.CompletionOfAll(), cancellationToken);
@@ -194,7 +209,8 @@ internal class ShuffledPartials(PartitionSession session, EventIntake intake) : 
         for (var target = 0; target < targets; target++)
         {
             var part = parts.FirstOrDefault(p => p.Partition == target) ?? new ShufflePart(target, default, 0);
-            await Session.AddShuffleAsync(part, isBehind ? null : Intake.Watermark, idle, Read, cancellationToken);
+            await Session.AddShuffleAsync(
+                part, isBehind ? null : Intake.Watermark, idle, Read, isRereading: Intake.Reread is not null, cancellationToken);
         }
     }
 }

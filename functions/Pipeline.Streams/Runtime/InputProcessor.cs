@@ -30,6 +30,10 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
         // Rows that were joined with a version of a table cannot be taken back.
         StopsAtTruncate = !session.Stream.Query.HasHistory,
         Truncated = session.Stream.Definition.Truncations?.GetValueOrDefault(session.Place.Partition),
+        NeedsTime = session.Stream.Compiled.NeedsTime(session.Spec),
+        AllowedLateness = session.AllowedLateness,
+        Since = session.Since,
+        MaxLateLetters = LatePolicy.MaxLettersOf(session.Stream.Compiled),
     };
 
     private readonly EventPseudonyms? _pseudonyms = EventPseudonyms.Of(session.Spec);
@@ -38,6 +42,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
 
     private readonly CommitCycle? _cycle = CommitCycle.Of(session, services);
     private long _bytes;
+    private string? _resent = session.State.Resent;
     private bool _hasUncommittedStep;
     private long? _identifiedAt;
     private RecordFingerprint? _lastRecord = session.State.LastRecord;
@@ -136,6 +141,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
         await CommitAllAsync(cancellationToken);
+        if (await Mode.CorrectAsync(cancellationToken))
+            await CommitIntakeAsync(session.State.Idle, cancellationToken);
         await IdleAsync(services.Time.GetUtcNow() - session.State.LastArrival, cancellationToken);
     }
 
@@ -246,8 +253,8 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
             session.Totals.Hurry();
         await Mode.EmitAsync(cancellationToken);
         await AddLateAsync(cancellationToken);
-        if (_intake.Poison.Count > 0)
-            await session.AddPoisonAsync(_intake.Poison, _intake.Poison.Min(p => p.SequenceNumber), cancellationToken);
+        await session.AddDeadLettersAsync(_intake.Poison, isLate: false, cancellationToken);
+        await session.AddDeadLettersAsync(_intake.LateLetters, isLate: true, cancellationToken);
         if (!mustCommit && !session.HasOutput && !IsCommitDue())
         {
             _intake.ClearBatch();
@@ -264,8 +271,9 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
     private Task CommitIntakeAsync(bool idle, CancellationToken cancellationToken)
     {
         _intake.EmptyColumns.Update(_intake.Batch);
-        var position = Mode.Position(services.Time.GetUtcNow()) with
+        var position = Mode.Position() with
         {
+            Resent = _resent,
             LastRecord = _lastRecord,
             EmptyColumns = _intake.EmptyColumns.Names,
             LastArrival = idle ? session.State.LastArrival : _arrivedAt,

@@ -245,8 +245,7 @@ internal sealed class Outbox(
     private async Task QuarantineAsync(OutboxEntry entry, CancellationToken cancellationToken)
     {
         await using var content = await services.States.OpenAsync(entry.Blob!, cancellationToken);
-        // The sequence numbers of a new log repeat those of the old one.
-        var path = Quarantine.PathOf(place, entry.FirstSequence, stream.Definition.LogStarts is null ? "" : $"-{entry.Commit}");
+        var path = DeadLetterFile.PathOf(place, entry);
         await services.Store.WriteAsync(Quarantine.Container, path, content, WriteCondition.None, cancellationToken);
     }
 
@@ -254,7 +253,7 @@ internal sealed class Outbox(
     {
         if (Report.Rejected.Count == 0) return;
         using var content = Quarantine.Lines(Report.Rejected.DistinctBy(row => row.SequenceNumber));
-        var path = Quarantine.PathOf(place, entry.Commit, $"-sink-{receiver.Index}-{Report.Rejected[0].SequenceNumber}");
+        var path = DeadLetterFile.PathOfSink(place, entry.Commit, receiver.Index, Report.Rejected[0].SequenceNumber);
         await services.Store.WriteAsync(Quarantine.Container, path, content, WriteCondition.None, cancellationToken);
         Report.Rejected.Clear();
     }
@@ -262,7 +261,7 @@ internal sealed class Outbox(
     private async Task SendAsync(OutboxEntry entry, CancellationToken cancellationToken)
     {
         var message = new ShuffleMessage(place.Stream, place.Generation, place.Partition, entry.Commit, entry.Watermark, entry.Idle, null, default);
-        message = message with { EndsCycle = entry.EndsCycle, Progress = entry.Progress };
+        message = message with { EndsCycle = entry.EndsCycle, IsRereading = entry.IsRereading, Progress = entry.Progress };
         if (entry.IsHandedOver)
         {
             message = message with { Reference = entry.Blob!.Path };

@@ -63,10 +63,11 @@ internal static class PartitionAlarms
                 + $"{Duration.Format(TimeSpan.FromMinutes(ahead / 60_000_000))} ahead of the hub's clock, so earlier events are late. "
                 + "Correct the sender's clock, lower watermark.maxAhead, and rewind the stream to before those events.");
         }
-        if (next.Counters.Lost > 0)
+        if (next.Counters.Lost > next.DiscardedLost)
         {
             yield return Since(StreamAlarm.EventsLost,
-                $"The hub deleted {next.Counters.Lost} events before they were read. Increase its retention, or read faster.");
+                $"The hub deleted {next.Counters.Lost - next.DiscardedLost} events before they were read. Increase its retention, or read "
+                + $"faster; and accept the loss with 'pipeline stream dead-letters {place.Stream} --discard'.");
         }
 
         StreamAlarm Since(string kind, string message) =>

@@ -48,6 +48,7 @@ internal sealed partial class PartitionScheduler(
     private enum Activity
     {
         Repartition,
+        Correct,
         Adopt,
         Renew,
         Schedule,
@@ -284,6 +285,7 @@ internal sealed partial class PartitionScheduler(
         _ = Run(Activity.Trim, null, _ => workers.TrimAsync());
         if (!ticks)
             return;
+        StartCorrections(running);
         if (listing is null)
         {
             // Readers need not wait for the first listing. A reader that has an owner retires at once.

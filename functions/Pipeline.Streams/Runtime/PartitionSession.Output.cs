@@ -5,6 +5,20 @@ namespace Pipeline.Streams;
 // What goes into the next commit.
 internal sealed partial class PartitionSession
 {
+    /// <inheritdoc cref="ActiveStream.AllowedLateness"/>
+    public long AllowedLateness { get; }
+
+    /// <summary>The watermark at which FLUSH emits the corrections of windows that were emitted early; null if there are none.</summary>
+    public long? CorrectionsDueAt =>
+        Stream.Query.IsWindowed && Stream.Compiled.AppendOnlySinks.Count == 0 ? Task.CorrectionsDueAt : null;
+
+    /// <summary>A watermark, or the one that emits again what the last generation had emitted.</summary>
+    /// <param name="watermark">The watermark.</param>
+    /// <param name="hasJustCaughtUp">Whether the next commit is the first with all events that the last generation had.</param>
+    public long WithEmittedBefore(long watermark, bool hasJustCaughtUp) => !hasJustCaughtUp || Stream.EmittedBefore is not { } emitted
+        ? watermark
+        : Stream.Query.IsWindowed ? Task.AheadOf(watermark, emitted) : Math.Max(watermark, emitted + Micros.Of(Stream.Spec.Late.Allowed));
+
     /// <summary>Closes the windows that a watermark completes, and adds their rows to the next commit.</summary>
     /// <param name="watermark">The watermark; ahead of event time where nothing comes.</param>
     /// <param name="eventTime">The latest time of an event.</param>
@@ -32,7 +46,7 @@ internal sealed partial class PartitionSession
                 e => e with { Windows = windows, EventTime = eventTime, Base = previous, IsPart = isPart }, cancellationToken);
         }
         Totals.Given();
-        Task.Confirm(isFull ? settled : settled - Micros.Of(Stream.Spec.Late.Allowed));
+        Task.Confirm(isFull ? settled : settled - AllowedLateness);
         return closed.Windows.Count > 0;
     }
 
@@ -66,9 +80,10 @@ internal sealed partial class PartitionSession
     /// <param name="watermark">The sender's watermark.</param>
     /// <param name="idle">Whether the sender is idle.</param>
     /// <param name="read">What the sender has read.</param>
+    /// <param name="isRereading">Whether earlier generations had read further.</param>
     /// <param name="cancellationToken">Cancels the work.</param>
     public async Task AddShuffleAsync(
-        ShufflePart part, long? watermark, bool idle, SenderProgress read, CancellationToken cancellationToken)
+        ShufflePart part, long? watermark, bool idle, SenderProgress read, bool isRereading, CancellationToken cancellationToken)
     {
         var (commit, isLarge) = (State.Commit + 1, part.Parquet.Length > ShuffleMessage.MaxInlineBytes);
         await using var content = BinaryData.FromBytes(part.Parquet).ToStream();
@@ -81,6 +96,7 @@ internal sealed partial class PartitionSession
             Watermark = watermark,
             Idle = idle,
             IsHandedOver = isLarge,
+            IsRereading = isRereading && !idle,
             Progress = Stream.Compiled is { View: null, ReadsViews: false } ? null : read,
         });
     }
@@ -113,16 +129,19 @@ internal sealed partial class PartitionSession
             await AddAsync(OutboxKind.Results, await Scorer.ScoreAsync(file, cancellationToken), rows, describe, cancellationToken);
     }
 
-    /// <summary>Adds events that cannot be read to the next commit.</summary>
+    /// <summary>Adds dead letters to the next commit.</summary>
     /// <param name="events">The events.</param>
-    /// <param name="first">A number that no other commit of this partition uses for its events.</param>
+    /// <param name="isLate">Whether they are late, and not unreadable.</param>
     /// <param name="cancellationToken">Cancels the work.</param>
-    public async Task AddPoisonAsync(IReadOnlyList<PoisonEvent> events, long first, CancellationToken cancellationToken)
+    public async Task AddDeadLettersAsync(IReadOnlyList<PoisonEvent> events, bool isLate, CancellationToken cancellationToken)
     {
+        if (!isLate && State.DiscardedTo is { } discarded) events = [.. events.Where(letter => letter.SequenceNumber > discarded)];
+        if (events.Count == 0) return;
+        var first = events.Min(letter => letter.SequenceNumber);
         var file = NewFile("jsonl");
         var lines = events.OrderBy(poison => poison.SequenceNumber).Select(poison => JsonSerializer.Serialize(poison, StoredJson.Options));
         await File.WriteAllLinesAsync(file, lines, cancellationToken);
-        await AddAsync(OutboxKind.Poison, file, events.Count, e => e with { FirstSequence = first }, cancellationToken);
+        await AddAsync(OutboxKind.Poison, file, events.Count, e => e with { FirstSequence = first, IsLate = isLate }, cancellationToken);
     }
 
     /// <summary>Withholds from some sinks the results that were added to the next commit since the last such call.</summary>

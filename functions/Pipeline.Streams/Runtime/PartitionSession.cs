@@ -35,6 +35,7 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         (Stream, Place, State, Rows) = (stream, place, state, rows);
         (_services, _garbage, _etag, Folder) = (services, garbage, etag, folder);
         _replayedSince = replayedSince;
+        AllowedLateness = stream.AllowedLateness;
         (Source, Partition) = place.Stage == StreamStage.Input ? HubPartition.Of(place.Partition) : (0, place.Partition);
         Spec = stream.Spec.Sources[Source];
         Totals = new TotalsPace(services.Time);
@@ -64,6 +65,11 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
 
     /// <summary>The last commit.</summary>
     public PartitionState State { get; private set; }
+
+    /// <summary>Windows that start before this event time are not computed by the generation.</summary>
+    public long Since => (Stream.Query is not { IsWindowed: true, IsTotal: false } ? null
+        : Stream is { Compiled.IsShuffled: true, Definition: { IsReplay: true, From.Since: { Count: > 0 } all } } ? all.Values.Max()
+        : _replayedSince) ?? long.MinValue;
 
     /// <summary>The partition's rows.</summary>
     public IPartitionRows Rows { get; }
@@ -105,6 +111,9 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
 
     /// <summary>Whether there is output that no sink has taken yet.</summary>
     public bool IsSending => _outbox.Unsent.Count > 0;
+
+    /// <summary>Whether the result lacks late events of this partition, for which the stream may replay in the background.</summary>
+    public bool OwesCorrection => State.Late is not null && LatePolicy.CorrectsInBackground(Stream.Compiled);
 
     /// <summary>Whether the next commit has output.</summary>
     public bool HasOutput => _output.Count > 0;
@@ -294,9 +303,11 @@ internal sealed partial class PartitionSession : IStreamFence, IDisposable
         var maintained = _totals.IsEmitter ? Task.Incremental : null;
         // The engine cannot tell when the clock next moves a row into or out of a filter.
         var filterDue = maintained?.ReadsClock == true && State.Keys > 0 ? _services.Time.GetUtcNow() : default(DateTimeOffset?);
+        var correctionDue = OwesCorrection && _services.Time.GetUtcNow() - State.Late!.LastAt < 2 * LateCorrections.MaxPause
+            ? _services.Time.GetUtcNow() : default(DateTimeOffset?);
         return note with
         {
-            DueAt = DueTime.Earliest(note.DueAt, filterDue, State.Changelog?.SweepAt),
+            DueAt = DueTime.Earliest(note.DueAt, filterDue, correctionDue, State.Changelog?.SweepAt),
             Commit = State.Commit,
             Tables = maintained is null ? note.Tables : _references.VersionsByDataset(Stream),
         };

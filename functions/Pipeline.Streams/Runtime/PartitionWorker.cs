@@ -72,6 +72,9 @@ internal sealed partial class PartitionWorker(
     /// <summary>Whether the partition's state is in memory.</summary>
     public bool IsLoaded => _loaded is not null;
 
+    /// <summary>Whether the result lacked late events of the partition when its state was last in memory.</summary>
+    public bool LacksLateEvents { get; private set; }
+
     /// <summary>Whether <see cref="TickAsync"/> may have something to do.</summary>
     public bool IsTickDue => IsResting ? Note?.DueAt <= services.Time.GetUtcNow() : !IsCatchingUp
         && (_tickedAt is not { } at || IsLoaded || Behind is not null || services.Time.GetElapsedTime(at) >= ColdTickInterval);
@@ -136,6 +139,10 @@ internal sealed partial class PartitionWorker(
         await loaded.Session.PublishAsync(cancellationToken, isLast: true);
         await loaded.Session.TidyAsync(cancellationToken);
     }, cancellationToken);
+
+    /// <inheritdoc cref="InputProcessor.ResendAsync"/>
+    public Task ResendAsync(DeadLetterFile file, IReadOnlyList<StreamEvent> letters, CancellationToken ct) =>
+        PostAsync(Command.Finish, loaded => ((InputProcessor)loaded.Processor).ResendAsync(file, letters, ct), ct);
 
     /// <summary>Stops a replay of the hub's log at its next batch, so that the worker can be retired soon.</summary>
     public void Interrupt() => _isInterrupted = true;
@@ -295,6 +302,7 @@ internal sealed partial class PartitionWorker(
             await loaded.Session.RefreshPaceAsync(hasEvents: false, cancellationToken);
             await loaded.Session.PublishAsync(cancellationToken);
             await work(loaded);
+            LacksLateEvents = loaded.Session.State.Late is not null;
             if (IsCatchingUp || !services.Gate.Allows(Background.Receivers)) Follower?.Dispose();
             else Follower?.Start(loaded.Processor);
             return true;

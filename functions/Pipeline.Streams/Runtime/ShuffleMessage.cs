@@ -23,6 +23,7 @@ internal sealed record ShuffleMessage(
     private const byte VersionWithProgress = 2;
     private const byte IdleSender = 1;
     private const byte EndOfCycle = 2;
+    private const byte RereadingSender = 3;
     private const int FixedBytes = 1 + 4 + 4 + 8 + 8 + 1;
 
     /// <summary>Its place in the shuffle hub, once it is received.</summary>
@@ -30,6 +31,9 @@ internal sealed record ShuffleMessage(
 
     /// <summary>Whether its commit has ended a <see cref="CommitCycle"/>.</summary>
     public bool EndsCycle { get; init; }
+
+    /// <inheritdoc cref="OutboxEntry.IsRereading"/>
+    public bool IsRereading { get; init; }
 
     /// <inheritdoc cref="OutboxEntry.Progress"/>
     public SenderProgress? Progress { get; init; }
@@ -47,6 +51,7 @@ internal sealed record ShuffleMessage(
         BinaryPrimitives.WriteInt64LittleEndian(at[9..], Commit);
         BinaryPrimitives.WriteInt64LittleEndian(at[17..], Watermark ?? long.MinValue);
         at[25] = EndsCycle ? EndOfCycle : default;
+        if (IsRereading) at[25] = RereadingSender;
         if (Idle) at[25] = IdleSender;
         BinaryPrimitives.WriteUInt16LittleEndian(at[26..], (ushort)stream.Length);
         BinaryPrimitives.WriteUInt16LittleEndian(at[28..], (ushort)reference.Length);
@@ -93,6 +98,7 @@ internal sealed record ShuffleMessage(
         {
             SequenceNumber = received.SequenceNumber,
             EndsCycle = at[25] == EndOfCycle,
+            IsRereading = at[25] == RereadingSender,
             Progress = progress,
         };
     }

@@ -31,6 +31,7 @@ internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerS
     private bool _hasReadBack;
     private long _uncommittedBytes;
     private StreamCounters _counters = session.State.Counters;
+    private LateEvents? _late = session.State.Late;
     private DateTimeOffset? _wokeAt = session.State.WokeAt;
 
     /// <summary>Takes messages in their order in the hub. Those of known commits are skipped; missing ones before them are read from the hub's
@@ -118,7 +119,8 @@ internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerS
         // Where all senders are idle, windows come early, as if event time went on with the clock.
         if (!HasHeardAll || _sources.Values.Any(s => !s.Idle) || Latest() is not { } latest || !session.Stream.Query.IsWindowed)
             return;
-        if (await session.CloseWindowsAsync(latest + Micros.Of(services.Time.GetUtcNow() - session.State.LastArrival), latest, Settled(latest), cancellationToken))
+        var byClock = session.Task.AheadOf(latest, latest + Micros.Of(services.Time.GetUtcNow() - session.State.LastArrival));
+        if (await session.CloseWindowsAsync(byClock, latest, Settled(latest), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
     }
 
@@ -129,6 +131,9 @@ internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerS
         await CatchUpToCutAsync(cancellationToken);
         session.Totals.Hurry();
         await TickAsync(isFirst: false, isBehind: false, cancellationToken);
+        if (session.CorrectionsDueAt is { } due && Latest() is { } latest
+            && await session.CloseWindowsAsync(due, latest, Watermark() is { } slowest ? Settled(slowest) : Never, cancellationToken))
+            await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -207,6 +212,12 @@ internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerS
 
     private bool HasHeardAll => _sources.Count >= _senders?.Count;
 
+    // Whether the next commit is the first in which all senders have read what the last generation had read.
+    private bool HasJustCaughtUp => HasCaughtUp(_sources) && !HasCaughtUp(session.State.Sources);
+
+    private bool HasCaughtUp(IReadOnlyDictionary<int, SourceState> senders) =>
+        senders.Count >= _senders?.Count && senders.Values.All(one => !one.IsRereading && (one.Idle || one.Watermark is not null));
+
     // Running totals may wait for senders before their first output, unless there is nothing to emit.
     private bool HasResult => !session.Stream.Query.IsTotal || TotalsTime() is not null
         || (session.Stream.Definition.CatchUpTo is null && _views.Count == 0 && Latest() is null);
@@ -242,12 +253,12 @@ internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerS
             _sources[message.Source] = new SourceState(message.Commit, message.Watermark, message.Idle, message.SequenceNumber)
             {
                 Progress = message.Progress,
+                IsRereading = message.IsRereading,
             };
         }
         if (isDirty)
         {
-            if (_poison.Count > 0)
-                await session.AddPoisonAsync(_poison, session.State.Commit + 1, cancellationToken);
+            await session.AddDeadLettersAsync(_poison, isLate: false, cancellationToken);
             _poison.Clear();
             // That a sender is idle says that nothing has come.
             await GoOnAsync(messages[^1].SequenceNumber, messages.Any(m => !m.Idle) ? services.Time.GetUtcNow() : session.State.LastArrival, cancellationToken);
@@ -265,46 +276,14 @@ internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerS
         // Totals wait for nobody.
         var watermark = session.Stream.Query.IsTotal ? TotalsTime() : Watermark();
         if (!session.Stream.Query.IsWindowed)
-            await session.AddRowsAsync(watermark is { } reached ? Settled(reached) : null, e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(arrival) }, cancellationToken);
+            await session.AddRowsAsync(watermark is { } reached ? session.WithEmittedBefore(Settled(reached), HasJustCaughtUp) : null,
+                e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(arrival) }, cancellationToken);
         else if (session.OldestToClose() is { } oldest && (watermark is null || oldest > watermark))
             await session.CloseWindowsAsync(oldest, Latest() ?? oldest, oldest, cancellationToken);
         else if (watermark is { } closing)
-            await session.CloseWindowsAsync(closing, Latest() ?? closing, Settled(closing), cancellationToken);
+            await session.CloseWindowsAsync(
+                session.WithEmittedBefore(closing, HasJustCaughtUp), Latest() ?? closing, Settled(closing), cancellationToken);
         await CommitSourcesAsync(sequence, arrival, cancellationToken);
-    }
-
-    private async Task ApplyAsync(ShuffleMessage message, CancellationToken cancellationToken)
-    {
-        if (message.Reference is not { } path)
-        {
-            await ApplyAsync(message.Rows, message.Source, cancellationToken);
-            return;
-        }
-        await using var content = await services.Store.OpenReadAsync(StateStore.Container, path, cancellationToken);
-        using var rows = await PooledBytes.ReadAsync(content, cancellationToken);
-        await ApplyAsync(rows.Memory, message.Source, cancellationToken);
-    }
-
-    private async Task ApplyAsync(ReadOnlyMemory<byte> rows, int source, CancellationToken cancellationToken)
-    {
-        _uncommittedBytes += rows.Length;
-        var mark = session.Task.Mark;
-        var late = _receivers.Count == 0 ? await session.Task.ApplyPartialsAsync(rows, source, cancellationToken)
-            : await ApplyEventsAsync(rows, source, cancellationToken);
-        var rejected = session.RejectsNewKeys ? session.Task.RejectNewKeys(mark) : 0;
-        _counters = _counters with { Late = _counters.Late + late, Dropped = _counters.Dropped + late + rejected };
-    }
-
-    private async Task<long> ApplyEventsAsync(ReadOnlyMemory<byte> events, int partition, CancellationToken cancellationToken)
-    {
-        var source = HubPartition.Of(partition).Source;
-        var receiver = _receivers[source];
-        var late = receiver.Read(events, session.Task.Position.Join?.Horizon ?? session.Task.Position.Horizon);
-        session.Task.Partition = HubPartition.Of(partition).Partition;
-        var outcome = await session.Task.ApplyAsync(receiver.Batch, cancellationToken, source);
-        _poison.AddRange(outcome.Refused.Select(refused => PoisonEvent.Of(partition, receiver[refused.Index], refused)));
-        _counters = _counters with { Duplicates = _counters.Duplicates + outcome.Duplicates, DeadLettered = _counters.DeadLettered + outcome.Refused.Count };
-        return late + outcome.Late.Count;
     }
 
     private Task CommitSourcesAsync(long sequence, DateTimeOffset arrival, CancellationToken cancellationToken) =>
@@ -315,6 +294,7 @@ internal sealed partial class ShuffleProcessor(PartitionSession session, WorkerS
             Watermark = Watermark() ?? session.State.Watermark,
             Sources = new Dictionary<int, SourceState>(_sources),
             Counters = _counters,
+            Late = _late,
             LastArrival = arrival,
             WokeAt = _wokeAt,
             Progress = session.Changelog is not null && HasResult ? ProgressAt(arrival) : null,

@@ -133,6 +133,12 @@ internal sealed record ActiveStream(StreamDefinition Definition, string ETag, Co
     /// <summary>What this generation must not send again; null for nothing.</summary>
     public DeliveredRows? DeliveredRows => Definition.DeliveredRows?.Generation == Definition.Generation ? Definition.DeliveredRows : null;
 
+    /// <summary>How far the generation before this one had emitted its results; null if that is nothing to catch up with.</summary>
+    public long? EmittedBefore => Definition.Emitted?.Generation == Definition.Generation ? Definition.Emitted.Watermark : null;
+
+    /// <summary>How long after its end the state holds a window for corrections, in microseconds.</summary>
+    public long AllowedLateness => Math.Max(Micros.Of(Spec.Late.Allowed), LatePolicy.HoldOf(this));
+
     /// <summary>How this version lays out its state.</summary>
     public StoredLayout Layout => field ??= StoredLayout.Of(this);
 

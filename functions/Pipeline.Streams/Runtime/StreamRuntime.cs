@@ -13,6 +13,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     private readonly StreamCatalog _catalog;
     private readonly WorkerServices _services;
     private readonly StreamGenerations _generations;
+    private readonly LateCorrections _corrections;
     private readonly ILogger _logger;
 
     // Null unless triggers deliver events to an instance that works on demand.
@@ -23,14 +24,16 @@ public sealed partial class StreamRuntime : IAsyncDisposable
 
     internal StreamRuntime(
         StreamCatalog catalog, WorkerServices services, IPartitionOwnership ownership, StreamGenerations generations,
-        Func<StreamRuntime, HubPump?> pump)
+        LateCorrections corrections, Func<StreamRuntime, HubPump?> pump)
     {
+        _corrections = corrections;
         (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
         Workers = new PartitionWorkers(catalog, services, ownership);
         services.Signals.Published += Workers.WakeReadersOf;
         Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, RestartAsync, RepartitionAsync, ReplayAsync)
         {
             Pump = pump(this),
+            Correct = CorrectIfDueAsync,
         };
         Timer = new StreamTimer(catalog, Workers, Scheduler, services);
         if (services.Gate.IsOnDemand && Scheduler.Pump is null)
@@ -125,7 +128,8 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     /// <inheritdoc cref="FlushAsync(string, CancellationToken)" path="/returns|/exception"/>
     internal Task<bool> CatchUpAsync(string name, CancellationToken ct) => FlushAsync(name, endsInput: false, ct);
 
-    private async Task<bool> FlushAsync(string name, bool endsInput, CancellationToken cancellationToken)
+    // Events that are late after one correction were sent after the flush began.
+    private async Task<bool> FlushAsync(string name, bool endsInput, CancellationToken cancellationToken, bool corrects = true)
     {
         // Another instance may just have changed or resumed it.
         _catalog.Invalidate();
@@ -135,20 +139,25 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             throw new ConflictException($"Stream '{name}' is paused and is not processing events. Resume it first.");
         try
         {
-            await FinishAsync(stream, endsInput, cancellationToken);
+            if (await FinishAsync(stream, endsInput, cancellationToken) && corrects
+                && await _corrections.IsPossibleAsync(stream, cancellationToken))
+            {
+                await CorrectAsync(stream, cancellationToken);
+                return await FlushAsync(name, endsInput, cancellationToken, corrects: false);
+            }
         }
         catch (RestartException reached)
         {
             await RestartAsync(stream, reached, cancellationToken);
-            return await FlushAsync(name, endsInput, cancellationToken);
+            return await FlushAsync(name, endsInput, cancellationToken, corrects);
         }
         catch (Exception e) when (e is StreamFencedException or PartitionInterruptedException)
         {
-            // A TRUNCATE may have begun the next generation meanwhile.
+            // A TRUNCATE or a correction may have begun the next generation meanwhile.
             _catalog.Invalidate();
             if ((await FindAsync(name, 0, cancellationToken))?.ETag == stream.ETag)
                 throw;
-            return await FlushAsync(name, endsInput, cancellationToken);
+            return await FlushAsync(name, endsInput, cancellationToken, corrects);
         }
         catch (Exception e) when (e is SqlExecutionException or SqlMemoryException or SqlException)
         {
@@ -157,6 +166,16 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         }
 
         return true;
+    }
+
+    /// <inheritdoc cref="InputProcessor.ResendAsync"/>
+    internal async Task ResendAsync(
+        ActiveStream stream, int partition, DeadLetterFile file, IReadOnlyList<StreamEvent> letters, CancellationToken ct)
+    {
+        Scheduler.Start();
+        using var background = _services.Gate.Open(Background.Leases);
+        await Workers.CallAsync(stream, stream.Place(StreamStage.Input, partition),
+            worker => BorrowAsync(worker, () => worker.ResendAsync(file, letters, ct)), ct);
     }
 
     /// <summary>Gives out what a stream that is about to change has on its way through the shuffle, as far as its sinks take it.</summary>
@@ -216,6 +235,17 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             stream, () => _generations.BeginAsync(stream, stream.ETag, next, retained: [], cancellationToken), cancellationToken);
     }
 
+    private Task CorrectAsync(ActiveStream stream, CancellationToken ct) =>
+        ReplaceGenerationAsync(stream, () => _corrections.BeginAsync(stream, ct), ct);
+
+    // Returns when to ask again; null if the stream does not correct itself as it stands.
+    private async Task<DateTimeOffset?> CorrectIfDueAsync(ActiveStream stream, CancellationToken ct)
+    {
+        var due = await _corrections.DueAtAsync(stream, ct);
+        if (due <= _services.Time.GetUtcNow()) await CorrectAsync(stream, ct);
+        return due;
+    }
+
     private async Task ReplaceGenerationAsync(ActiveStream stream, Func<Task> begin, CancellationToken cancellationToken)
     {
         await using (await SuspendAsync(stream, cancellationToken))
@@ -227,26 +257,33 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         Scheduler.AdoptSoon();
     }
 
-    private async Task FinishAsync(ActiveStream stream, bool endsInput, CancellationToken cancellationToken)
+    // Returns whether the result lacks late events.
+    private async Task<bool> FinishAsync(ActiveStream stream, bool endsInput, CancellationToken cancellationToken)
     {
         Scheduler.Start();
         using var background = _services.Gate.Open(Background.Leases);
         var inputs = await stream.InputsAsync(_services.Log, cancellationToken);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelPartitions, CancellationToken = cancellationToken };
+        var lacksLateEvents = false;
         foreach (var stage in (IEnumerable<StreamPlace>[])[inputs.Select(p => stream.Place(StreamStage.Input, p)), stream.Shuffles])
         {
-            await Parallel.ForEachAsync(stage, options,
-                async (place, token) => await Workers.CallAsync(stream, place, w => FinishAsync(w, endsInput, token), token));
+            await Parallel.ForEachAsync(stage, options, async (place, token) => await Workers.CallAsync(stream, place, async worker =>
+            {
+                await BorrowAsync(worker, () => worker.FinishAsync(endsInput, token));
+                if (worker.LacksLateEvents) lacksLateEvents = true;
+            }, token));
         }
+
+        return lacksLateEvents;
     }
 
-    // A partition that was taken over only for this goes back to the instance that receives its events.
-    private async Task FinishAsync(PartitionWorker worker, bool endsInput, CancellationToken cancellationToken)
+    // A partition that was taken over only for some work goes back to the instance that receives its events.
+    private async Task BorrowAsync(PartitionWorker worker, Func<Task> work)
     {
         var wasOwner = worker.IsOwner;
         try
         {
-            await worker.FinishAsync(endsInput, cancellationToken);
+            await work();
         }
         finally
         {

@@ -77,6 +77,6 @@ public sealed record StreamReplay(long? Since)
     internal static StreamReplay? Of(StreamDefinition stream, long? since) => !stream.IsReplay ? null : new(since)
     {
         IsExact = stream.LogStarts?.Values.Any(start => start.Enqueued == since) == true,
-        FirstGeneration = stream.FirstGeneration,
+        FirstGeneration = Math.Max(stream.FirstGeneration, stream.Corrects?.Generation ?? 0),
     };
 }

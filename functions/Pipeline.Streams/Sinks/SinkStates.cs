@@ -9,7 +9,8 @@ internal sealed class SinkStates(IObjectStore store, IEnumerable<SinkStateContai
     /// <summary>Removes all of it.</summary>
     public async Task RemoveAsync(string stream, CancellationToken ct)
     {
-        var folders = containers.Select(container => (container.Name, $"{stream}/")).Append((Quarantine.Container, Quarantine.FolderOf(stream)));
+        var folders = containers.Select(container => (container.Name, $"{stream}/"))
+            .Append((Quarantine.Container, DeadLetterFile.FolderOf(stream)));
         foreach (var (container, folder) in folders)
         {
             await foreach (var file in store.ListAsync(container, folder, ct)) await store.DeleteAsync(container, file.Path, ct);

@@ -58,8 +58,10 @@ public sealed record StreamSpec(
     /// <summary>The SQL definitions that it was lowered from; null for none.</summary>
     internal DefinedBy? DefinedBy { get; init; }
 
-    /// <summary>What is to be known of the events of each hub: of the stream's own, and then of those that are joined. Late ones of these are dropped, as their
-    /// columns are not those of the side output.</summary>
+    /// <summary>
+    /// What is to be known of the events of each hub: of the stream's own, and then of those that are joined. Late ones of these have no
+    /// side output, as their columns are not those of its dataset.
+    /// </summary>
     public IReadOnlyList<StreamSpec> Sources =>
     [
         this,

@@ -297,10 +297,10 @@ internal static class StreamSpecReader
             CheckDataset(section, "dataset", dataset);
         if (then == "side-output" && dataset is null)
             section.Fault("dataset", "A side output needs a dataset for the late events.");
-        else if (then == "drop" && dataset is not null)
-            section.Fault("dataset", "Late events are dropped unless 'then' is \"side-output\".");
+        else if (then != "side-output" && dataset is not null)
+            section.Fault("dataset", "Late events go to a dataset only if 'then' is \"side-output\".");
         section.End();
-        return new LateSpec(allowed, then == "side-output" ? dataset : null);
+        return new LateSpec(allowed, then == "side-output" ? dataset : null) { Drops = then == "drop" };
     }
 
     private static DeduplicateSpec? ReadDeduplicate(SpecReader reader, List<string> columns)
@@ -390,7 +390,8 @@ internal static class StreamSpecReader
         private static readonly SpecTable LateTable = new();
         public static readonly SpecField<TimeSpan> Allowed = LateTable.Time("allowed", TimeSpan.Zero, TimeSpan.FromDays(30), TimeSpan.Zero,
             "Allowed lateness: how long after its end a window accepts late events and is emitted again.");
-        public static readonly SpecField<string> Then = LateTable.Choice("then", ["drop", "side-output"], "drop", "What to do with later events.");
+        public static readonly SpecField<string> Then = LateTable.Choice("then", ["correct", "drop", "side-output"], "correct",
+            "What to do with later events. If they cannot correct the result, they are stored as dead letters, and FLUSH fails.");
         public static readonly SpecField<string?> LateDataset = LateTable.Text("dataset", "The side output dataset.", maxLength: 200);
 
         private static readonly SpecTable DeduplicateTable = new();

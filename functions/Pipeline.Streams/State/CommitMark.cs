@@ -15,6 +15,16 @@ internal sealed record CommitMark(long Commit, long Events)
         return marks;
     }
 
+    /// <summary>The events of an input partition that the slowest partition of the shuffle has yet to take.</summary>
+    public static long EventsInShuffle(StreamDefinition stream, StreamPlace input, Dictionary<StreamPlace, PartitionState> stored)
+    {
+        if (stream.ShufflePartitions == 0 || !stored.TryGetValue(input, out var sender)) return 0;
+        var taken = Enumerable.Range(0, stream.ShufflePartitions)
+            .Select(partition => stored.GetValueOrDefault(input with { Stage = StreamStage.Shuffle, Partition = partition }))
+            .Min(receiver => receiver?.Sources.GetValueOrDefault(input.Partition)?.Commit ?? 0);
+        return Math.Max(0, EventsAfter(sender, taken));
+    }
+
     /// <summary>The events that a partition has read after one of its commits; between two marks, as if they had come evenly.</summary>
     public static long EventsAfter(PartitionState state, long commit)
     {

@@ -7,13 +7,16 @@ internal sealed record LogMark(long First, long Latest)
 {
     private const int Most = 64;
 
-    /// <summary>Adds a mark. Where there are many, the older ones become longer stretches.</summary>
+    /// <summary>Adds a mark. Where there are many, stretches grow in proportion to their distance from the end of the log.</summary>
     public static IReadOnlyList<LogMark> Add(IReadOnlyList<LogMark> marks, LogMark next)
     {
-        if (marks.Count < Most)
-            return [.. marks, next];
-        var older = marks.Take(Most / 2).Chunk(2).Select(pair => new LogMark(pair[0].First, pair.Max(mark => mark.Latest)));
-        return [.. older, .. marks.Skip(Most / 2), next];
+        List<LogMark> all = [.. marks.Append(next).OrderBy(mark => mark.First)];
+        if (all.Count <= Most) return all;
+        var merged = Enumerable.Range(0, all.Count - 2)
+            .MinBy(i => (double)(all[i + 2].First - all[i].First) / (all[^1].First - all[i + 2].First + 1));
+        all[merged] = all[merged] with { Latest = Math.Max(all[merged].Latest, all[merged + 1].Latest) };
+        all.RemoveAt(merged + 1);
+        return all;
     }
 
     /// <summary>The first event from which on the log has all events of a time or later; null where that is the next one.</summary>

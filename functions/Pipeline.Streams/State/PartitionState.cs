@@ -34,9 +34,25 @@ internal sealed record PartitionState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CommitMark>? CommitMarks { get; init; }
 
-    /// <summary>The dead letters among its latest events; null for none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public DeadLetterShare? DeadLetters { get; init; }
+    /// <summary>The late events that the result lacks; null for none.</summary>
+    public LateEvents? Late { get; init; }
+
+    /// <summary>How far an event has been behind an earlier one of the partition at most, in microseconds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Disorder { get; init; }
+
+    /// <summary>What earlier generations have read; null once the partition is beyond that.</summary>
+    public Reread? Reread { get; init; }
+
+    /// <summary>The event up to which dead letters were discarded, so that a correction does not store them again; null for none.</summary>
+    public long? DiscardedTo { get; init; }
+
+    /// <summary>How many of the events that the hub has lost were discarded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long DiscardedLost { get; init; }
+
+    /// <summary>The last file of dead letters that was resent to the partition; null for none.</summary>
+    public string? Resent { get; init; }
 
     /// <summary>The columns that none of its events has had; null before the first event.</summary>
     public IReadOnlyList<string>? EmptyColumns { get; init; }
@@ -191,6 +207,14 @@ internal sealed record OutboxEntry(OutboxKind Kind, long Commit, StateBlob? Blob
     /// <summary>Whether the sender of a message of the shuffle is idle, so that it holds nobody back.</summary>
     public bool Idle { get; init; }
 
+    /// <summary>Whether the sender of a message of the shuffle is within its <see cref="PartitionState.Reread"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRereading { get; init; }
+
+    /// <summary>Whether its dead letters are late, and not unreadable.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLate { get; init; }
+
     /// <summary>Whether a message of the shuffle names its file instead of holding the rows. The receiver deletes that file.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHandedOver { get; init; }
@@ -229,7 +253,7 @@ internal enum OutboxKind
     /// <summary>Late events, for the side output.</summary>
     Late,
 
-    /// <summary>Events that cannot be read, for quarantine.</summary>
+    /// <summary>Dead letters, for quarantine.</summary>
     Poison,
 
     /// <summary>Partial rows, for a partition of the shuffle.</summary>
@@ -283,6 +307,10 @@ internal sealed record SourceState(long Commit, long? Watermark, bool Idle, long
 {
     /// <inheritdoc cref="OutboxEntry.Progress"/>
     public SenderProgress? Progress { get; init; }
+
+    /// <inheritdoc cref="OutboxEntry.IsRereading"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRereading { get; init; }
 }
 
 /// <summary>Events per second, measured over spans of a few seconds.</summary>

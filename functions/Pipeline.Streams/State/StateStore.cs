@@ -191,6 +191,17 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
         await RemoveAsync(paths.OrderByDescending(p => p.EndsWith(StateFile, StringComparison.Ordinal)), cancellationToken);
     }
 
+    /// <summary>Records that somebody was erased whose events a stream's hub may still have.</summary>
+    public Task NoteErasureAsync(string stream, CancellationToken ct) =>
+        store.WriteAsync(Container, ErasurePath(stream), new MemoryStream(), WriteCondition.None, ct);
+
+    /// <summary>When that last happened; null for never.</summary>
+    public async Task<DateTimeOffset?> LastErasureAsync(string stream, CancellationToken ct) =>
+        (await store.FindAsync(Container, ErasurePath(stream), ct))?.LastModified;
+
+    /// <summary>The file that records it.</summary>
+    public static string ErasurePath(string stream) => $"{stream}/erased";
+
     /// <summary>The places of a generation that have a state.</summary>
     public async Task<IReadOnlyList<StreamPlace>> PlacesAsync(string stream, int generation, CancellationToken cancellationToken)
     {

@@ -39,6 +39,7 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams, Ch
     public async Task<IReadOnlyList<SubjectRest>> EraseAsync(string name, DataSubject subject, CancellationToken cancellationToken)
     {
         if (await OpenAsync(name, cancellationToken) is not { } stream) return [];
+        await states.NoteErasureAsync(name, cancellationToken);
         var rest = new List<SubjectRest>();
         foreach (var place in await states.PlacesAsync(name, stream.Definition.Generation, cancellationToken))
         {

@@ -94,13 +94,17 @@ internal sealed class StreamStatements(
         AccessContext.Leave();
         var all = await store.ListAsync(ct);
         var owners = all.Keys.Where(name => all[name].Stream!.HasOwnStream() && (view ?? name) == name).Order(StringComparer.Ordinal);
-        var behind = new List<string>();
+        var (behind, missing) = (new List<string>(), new List<string>());
         foreach (var owner in InputsFirst(owners, all))
         {
             var stream = StreamingViews.StreamOf(owner);
             try
             {
-                if (await runtime.CatchUpAsync(stream, ct)) continue;
+                if (await runtime.CatchUpAsync(stream, ct))
+                {
+                    missing.AddRange((await streams.DeadLetters.DescribeMissingAsync(stream, ct)).Select(lack => $"'{owner}': {lack}"));
+                    continue;
+                }
             }
             catch (Exception e) when (e is ConflictException or IConflict or EventHubException or InvalidOperationException)
             {
@@ -111,7 +115,7 @@ internal sealed class StreamStatements(
                 + $"See 'pipeline stream {stream}'.");
         }
 
-        return behind;
+        return missing.Count > 0 ? throw new StorageException(string.Join(' ', missing.Concat(behind))) : behind;
     }
 
     /// <summary>Emits the open windows of a stream. If its query was cut into steps, the steps hold windows too, and come first.</summary>

@@ -4,7 +4,8 @@ using Pipeline.Sql;
 namespace Pipeline.Streams;
 
 /// <summary>Reads a stream's progress and alarms from its checkpoints and its hubs. A lag that cannot be measured is null.</summary>
-internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalog, IPartitionLog log, HubProbe probe, TimeProvider time)
+internal sealed class StreamStatusReader(
+    StateStore states, StreamCatalog catalog, IPartitionLog log, HubProbe probe, MissingEvents missing, TimeProvider time)
 {
     public async Task<StreamStateView> ReadAsync(StreamDefinition stream, CancellationToken ct)
     {
@@ -14,7 +15,7 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
             stored[place] = (await states.LoadAsync(place, ct)).State;
         var sources = await Task.WhenAll(stream.Hubs.Select((_, source) => LagsAsync(stream, source, stored, ct)));
         var lags = sources.SelectMany(source => source.Lags)
-            .ToDictionary(lag => lag.Key, lag => lag.Value + InShuffle(stream, lag.Key, stored));
+            .ToDictionary(lag => lag.Key, lag => lag.Value + CommitMark.EventsInShuffle(stream, lag.Key, stored));
 
         // Events may wait for a partition that has not begun.
         var partitions = stored.Keys.Union(lags.Where(lag => lag.Value > 0).Select(lag => lag.Key))
@@ -27,10 +28,11 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var samples = stored.Where(one => one.Value.KeySample is not null).Select(one => (one.Key.Partition, one.Value.KeySample!));
         if (KeySample.Compare([.. samples], now) is { } split)
             alarms.Add(split);
-        if (DeadLetterShare.Alarm(stream, stored.Where(one => one.Key.Stage == StreamStage.Input), now) is { } unreadable)
-            alarms.Add(unreadable);
         var all = await catalog.StreamsAsync(ct);
         var active = all.FirstOrDefault(one => one.Name == stream.Name);
+        // A correction is planned against the logs, so it needs the hubs to respond.
+        var shortfall = await missing.FindAsync(stream, sources.All(source => source.IsComplete) ? active : null, stored, ct);
+        alarms.AddRange(shortfall.Alarms);
         if (active is not null && DefectOf(active, all) is { } defect)
             alarms.Add(new StreamAlarm(StreamAlarm.OutdatedPlan, defect, stream.UpdatedAt));
         if (catalog.FaultOf(stream.Name) is { } fault)
@@ -49,8 +51,9 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var closing = stream.ShufflePartitions > 0 ? partitions.FindAll(p => p.Stage == StreamStage.Shuffle) : inputs;
         return new StreamStateView(
             stream.Name, stream.Status, stream.Generation, closing.Min(p => p.Watermark),
-            sources.All(source => source.IsComplete) ? lags.Values.Sum() : null, inputs.Sum(p => p.EventsPerSecond), Total(partitions),
-            partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms, partitions)
+            sources.All(source => source.IsComplete) ? lags.Values.Sum() + shortfall.Correcting : null,
+            inputs.Sum(p => p.EventsPerSecond), Total(partitions), partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms,
+            partitions)
         {
             Warnings = warnings.Count > 0 ? warnings : null,
             Drift = drift,
@@ -80,16 +83,6 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var range = await log.RangeAsync(hub, HubPartition.Of(number).Partition, CancellationToken.None);
         var next = last >= 0 ? last + 1 : await ReplayStart.FirstAsync(stream.From, hub, number, range, log, CancellationToken.None);
         return Math.Max(0, range.Last + 1 - Math.Max(next, range.First));
-    }
-
-    // The events of an input partition that the slowest partition of the shuffle has yet to take.
-    private static long InShuffle(StreamDefinition stream, StreamPlace input, Dictionary<StreamPlace, PartitionState> stored)
-    {
-        if (stream.ShufflePartitions == 0 || !stored.TryGetValue(input, out var sender)) return 0;
-        var taken = Enumerable.Range(0, stream.ShufflePartitions)
-            .Select(partition => stored.GetValueOrDefault(input with { Stage = StreamStage.Shuffle, Partition = partition }))
-            .Min(receiver => receiver?.Sources.GetValueOrDefault(input.Partition)?.Commit ?? 0);
-        return CommitMark.EventsAfter(sender, taken);
     }
 
     private static string? DefectOf(ActiveStream stream, IReadOnlyList<ActiveStream> all)

@@ -63,6 +63,7 @@ public sealed class ApiAnswerTests(ApiSite site)
         await CallAsync("get", "api/streams/{name}/alerts", "api/streams/documented/alerts", 200);
         await CallAsync("get", "api/streams/{name}/quarantine", "api/streams/documented/quarantine", 200);
         await CallAsync("post", "api/streams/{name}/quarantine/resend", "api/streams/documented/quarantine/resend", 200);
+        await CallAsync("delete", "api/streams/{name}/quarantine", "api/streams/documented/quarantine", 204);
         await CallAsync("post", "api/streams/{name}/flush", "api/streams/documented/flush", 200);
         await CallAsync("post", "api/streams/{name}/pause", "api/streams/documented/pause", 200);
         await CallAsync("post", "api/streams/{name}/rewind", "api/streams/documented/rewind", 200, Json("""{ "to": "earliest" }"""));

@@ -91,14 +91,14 @@ public sealed class StreamEditTests(DashboardSite site)
     }
 
     [Fact]
-    public async Task DeadLetters_SentAgain_GoToTheHub()
+    public async Task DeadLetters_SentAgain_AreReadByTheStream()
     {
         await using var tab = await site.OpenAsync($"/streams/{DashboardData.Stream}");
 
         await Button(tab, "Resend").ClickAsync();
         await Button(tab, "Resend all").ClickAsync();
 
-        await tab.SeesAsync("sent to trades.");
+        await tab.SeesAsync("read again.");
     }
 
     [Fact]

@@ -165,7 +165,7 @@ public sealed class StreamVerbTests : IAsyncLifetime
         Assert.Contains("The event is empty.", (await RunAsync("stream", "dead-letters", "vwap")).Out, StringComparison.Ordinal);
         Assert.Contains("The event is empty.", (await RunAsync("stream", "vwap", "dead-letters")).Out, StringComparison.Ordinal);
         Assert.Equal(2, (await RunAsync("stream", "dead-letters")).ExitCode);
-        Assert.Equal("Resent 1 event to hub trades.", (await RunAsync("stream", "dead-letters", "vwap", "--resend")).ErrorLines.Single());
+        Assert.Equal("Resent 1 event to stream vwap.", (await RunAsync("stream", "dead-letters", "vwap", "--resend")).ErrorLines.Single());
     }
 
     [Fact]

@@ -37,7 +37,8 @@ public class EventIntakeTests
         Take(intake, 3, "12:01:40");
         Take(intake, 4, "12:00:10");
 
-        Assert.Equal(new StreamCounters(Events: 5, Late: 1, Dropped: 1), intake.Counters);
+        Assert.Equal(new StreamCounters(Events: 5, Late: 1), intake.Counters);
+        Assert.Equal(4, Assert.Single(intake.LateLetters).SequenceNumber);
         Assert.Equal(4, intake.Batch.Count);
         Assert.Equal(Time("12:01:30"), intake.Watermark);
     }

@@ -16,13 +16,13 @@ public sealed class SourceColumnTests : StreamingApp
             "create materialized view packed as select to_json(s) as j from s");
         await SendAsync([.. Enumerable.Repeat("""{"price": 9.5, "k": 1}""", 7)]);
 
-        await SqlAsync("flush");
+        await RejectsAsync("'packed': 7 events could not be read", "flush");
 
         Assert.Equal("9", await App.QueryAsync("from events_seen"));
         Assert.Equal("1,8 2,1", await App.QueryAsync("from keys order by k"));
         Assert.Equal("30", await App.QueryAsync("select sum((j ->> 'price')::int) from packed"));
-        Assert.Contains("78% of the latest events of 'events' are dead letters", await App.RunAsync("stream", "whole"));
-        Assert.DoesNotContain("are dead letters", await App.RunAsync("stream", "keys"));
+        Assert.Contains("7 events could not be read", await App.RunAsync("stream", "whole"));
+        Assert.DoesNotContain("could not be read", await App.RunAsync("stream", "keys"));
 
         Assert.DoesNotContain(
             "is updated", await NoticesAsync("create or replace source s (price bigint, k bigint, note text) with (hub = 'events')"));
@@ -45,8 +45,10 @@ public sealed class SourceColumnTests : StreamingApp
         await SqlAsync(
             "create source d (items array<row<n double, `order` boolean>>, geo struct(city text)) with (hub = 'events')",
             "create materialized view a as select geo.city, sum(geo.at.x), sum(len(tags)) from s group by geo.city",
-            "create materialized view b as select unnest(items).n as n, geo from d",
-            "flush");
+            "create materialized view b as select unnest(items).n as n, geo from d");
+        await RejectsAsync("'a': 1 event could not be read", "flush");
+        await App.RunAsync("stream", "dead-letters", "a", "--discard");
+        await SqlAsync("flush");
 
         Assert.Contains("""STRUCT("city" VARCHAR, "at" STRUCT("x" BIGINT))""", notice.ReplaceLineEndings(" "));
         Assert.Equal("Oslo,1,2 Rome,,1 ,2,0", await App.QueryAsync("from a order by all"));
@@ -70,13 +72,13 @@ public sealed class SourceColumnTests : StreamingApp
     }
 
     [Fact]
-    public async Task Run_InWhichNoEventCanBeRead_Fails()
+    public async Task Run_InWhichAnEventCannotBeRead_Fails()
     {
         var spec = App.Write(
             "s.json", """{ "name": "s", "hub": "events", "columns": { "n": "BIGINT" }, "query": "select n from events" }""");
 
-        var run = await App.TryAsync("run", spec, "--events", App.Write("bad.jsonl", """{"n": "one"}"""), "--raw");
+        var run = await App.TryAsync("run", spec, "--events", App.Write("bad.jsonl", "{\"n\": 1}\n{\"n\": \"one\"}"), "--raw");
 
-        Assert.True(run.ExitCode != 0 && run.Error.Contains("No event could be read", StringComparison.Ordinal), run.Error);
+        Assert.True(run.ExitCode != 0 && run.Error.Contains("1 event could not be read", StringComparison.Ordinal), run.Error);
     }
 }

@@ -37,6 +37,7 @@ internal interface IStreamStatements
 
     /// <summary>Waits until a view, or with null each view and sink, has the events sent so far. No window closes early.</summary>
     /// <returns>A sentence for each that cannot get them.</returns>
+    /// <exception cref="StorageException">A result lacks events that its stream has read.</exception>
     Task<IReadOnlyList<string>> FlushAsync(string? view, CancellationToken ct);
 
     /// <summary>Deletes the streams of what is about to be dropped, and takes its sinks out of other streams.</summary>

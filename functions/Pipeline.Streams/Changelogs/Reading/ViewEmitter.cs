@@ -24,8 +24,11 @@ internal sealed class ViewEmitter(PartitionSession session, WorkerServices servi
         else if (Query.IsTotal)
             await CloseAsync(LatestRow ?? 0, ct);
         else if ((covered ?? time.Combined?.Watermark ?? Intake.Watermark) is { } watermark)
-            await CloseAsync(watermark, ct);
+            await CloseAsync(session.WithEmittedBefore(watermark, hasJustCaughtUp: session.State.Views is null), ct);
     }
+
+    /// <inheritdoc cref="InputMode.CorrectAsync"/>
+    public async Task<bool> CorrectAsync(CancellationToken ct) => session.CorrectionsDueAt is { } due && await CloseAsync(due, ct);
 
     /// <summary>Lets event time follow the clock while all sources are idle.</summary>
     /// <param name="read">What the partition has read.</param>
@@ -39,7 +42,7 @@ internal sealed class ViewEmitter(PartitionSession session, WorkerServices servi
         if (Query.IsWindowed)
         {
             var byClock = clock.EventTime - Micros.Of(clock.Delay) + Micros.Of(services.Time.GetUtcNow() - clock.Arrival);
-            return await CloseAsync(Math.Max(byClock, read.Time.Watermark ?? byClock), ct);
+            return await CloseAsync(session.Task.AheadOf(read.Time.Watermark ?? Micros.Earliest, byClock), ct);
         }
 
         if (session.IdleClock.Advance(clock, LatestRow) is not { } watermark) return false;

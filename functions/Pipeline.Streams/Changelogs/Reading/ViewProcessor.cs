@@ -70,6 +70,7 @@ internal sealed class ViewProcessor : IPartitionProcessor
         }
 
         await PassTimeAsync(cancellationToken);
+        if (HasWatermark && await _emitter.CorrectAsync(cancellationToken)) await CommitAsync(hasRows: false, cancellationToken);
     }
 
     public async Task FinishAsync(CancellationToken cancellationToken)
@@ -277,8 +278,8 @@ internal sealed class ViewProcessor : IPartitionProcessor
 
     private async Task CommitStepAsync(bool hasRows, CancellationToken ct)
     {
-        if (_readers.SelectMany(reader => reader.Intake.Poison).ToList() is [_, ..] poison)
-            await _session.AddPoisonAsync(poison, _session.State.Commit + 1, ct);
+        await _session.AddDeadLettersAsync([.. _readers.SelectMany(reader => reader.Intake.Poison)], isLate: false, ct);
+        await _session.AddDeadLettersAsync([.. _readers.SelectMany(reader => reader.Intake.LateLetters)], isLate: true, ct);
         await Mode.PrepareCommitAsync(ct);
         _isWithinStep = false;
         await CommitAsync(hasRows, ct, isIdle: false);
@@ -288,7 +289,7 @@ internal sealed class ViewProcessor : IPartitionProcessor
     {
         var now = _services.Time.GetUtcNow();
         var counters = _readers.Select(reader => reader.Intake.Counters).Aggregate((sum, own) => sum + own);
-        var position = Mode.Position(now) with
+        var position = Mode.Position() with
         {
             LastSequence = _readers[0].Position.Version,
             LastEnqueued = _readers.Max(reader => reader.Intake.LastEnqueued),
@@ -296,7 +297,7 @@ internal sealed class ViewProcessor : IPartitionProcessor
             LastRecord = _readers[0].Checkpoint.Table,
             Views = _readers.ToDictionary(reader => reader.Source, reader => reader.Checkpoint),
             Counters = counters,
-            DeadLetters = DeadLetterShare.Next(_session.State, counters, now),
+            Late = _readers.Select(reader => reader.Intake.Missed).Aggregate(LateEvents.Union),
             LastArrival = hasRows ? now : _session.State.LastArrival,
             Idle = HasWatermark ? _time.Combined?.IsIdle ?? _session.State.Idle : isIdle,
             WokeAt = _time.WokeAt,

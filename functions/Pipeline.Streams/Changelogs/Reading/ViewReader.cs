@@ -21,10 +21,14 @@ internal sealed class ViewReader
         var (query, isFirst) = (session.Stream.Query, source == session.Source);
         var usesTime = _spec.Rules.HasViewWatermark && query.Plan is not RowPlan;
         // The first reader continues the partition's counters.
-        var state = isFirst ? session.State : session.State with { Counters = new StreamCounters(), LastSequence = -1 };
+        var state = isFirst ? session.State : session.State with { Counters = new StreamCounters(), LastSequence = -1, Late = null };
         Intake = new EventIntake(
             _spec, usesTime ? _spec.EventTime : null, session.Stream.Definition.From, usesTime ? query.Window : null,
-            session.Stream.Compiled.IsShuffled, HubPartition.Number(source, 0), state, reach: query.Reach(source));
+            session.Stream.Compiled.IsShuffled, HubPartition.Number(source, 0), state, reach: query.Reach(source))
+        {
+            AllowedLateness = session.AllowedLateness,
+            MaxLateLetters = LatePolicy.MaxLettersOf(session.Stream.Compiled),
+        };
         Mode = InputMode.Of(session, Intake, source);
         _projection = ProjectionOf(_spec);
         // Earlier versions recorded only the version of the table.
@@ -119,7 +123,7 @@ internal sealed class ViewReader
 
     /// <summary>Gives the query some rows.</summary>
     /// <param name="rows">The rows.</param>
-    /// <param name="lateAtSource">Rows before this time were late in their source too, and are dropped as over that source.</param>
+    /// <param name="lateAtSource">Rows before this time were late in their source too, and are treated as over that source.</param>
     /// <param name="ct">Cancels the work.</param>
     public async Task ApplyAsync(IEnumerable<RowChange> rows, long? lateAtSource, CancellationToken ct)
     {

@@ -90,6 +90,7 @@ internal sealed partial class Round(StreamCatalog catalog, PartitionWorkers work
                 || await IsDueAsync(stream, place, wakes, notes[place], ct), ct);
             await SettleAsync(
                 stream, due, place => new RoundInput(_logs) { Sent = sent, FirstMessage = starts.GetValueOrDefault(place) }, ct);
+            await scheduler.CorrectAsync(stream);
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {

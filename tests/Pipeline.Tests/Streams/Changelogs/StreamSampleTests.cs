@@ -64,7 +64,9 @@ public sealed class StreamSampleTests : IAsyncLifetime
         for (var round = 0; round < 10; round++)
         {
             var events = $"select e.* replace (time + to_hours(hour) as time) from ({Repository.Read($"samples/{sample}/{generator}")}) e, "
-                + $"range({round * hours}, {(round + 1) * hours}) r(hour)";
+                + $"range({round * hours}, {(round + 1) * hours}) r(hour) "
+                // The last fills of an hour would make the first events of the next round late.
+                + "where hour(e.time) < 10";
             foreach (var (i, row) in duck.Rows($"select to_json(e)::text from ({events}) e order by time").Index())
                 _app.Hubs.Append(hub, i % 2, $"{row[0]}");
             await _app.RunAsync("flush");

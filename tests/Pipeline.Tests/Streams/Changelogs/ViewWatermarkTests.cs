@@ -102,20 +102,20 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Window_OverPlainRows_DropsALateEvent_ButNotThoseOfAPartitionThatWasIdle()
+    public async Task Window_OverPlainRows_CountsALateEvent_AndThoseOfAPartitionThatWasIdle()
     {
         await _app.RunAsync(
             Source(), View("paid", "select k, n * 2 as n, t from ticks"),
             View("sums", "select window_start, sum(n) as n from paid group by tumble(t, '1 minute')"));
-        foreach (var (key, expected) in ((int, string)[])[(0, "2"), (1, "4"), (1, "4")])
+        foreach (var (key, expected) in ((int, string)[])[(0, "2"), (1, "4"), (1, "6"), (1, "8")])
         {
             Send(key, 1, second: 10);
             Send(key, 1, second: 100);
             Assert.Equal(expected, await _app.RunAsync("flush", "select n from sums"));
         }
 
-        var state = await _app.StateAsync("sums");
-        Assert.Equal((1, 1), (state.Generation, state.Counters.Late));
+        // Only the first late event needs a snapshot.
+        Assert.Equal(2, (await _app.StateAsync("sums")).Generation);
     }
 
     [Fact]

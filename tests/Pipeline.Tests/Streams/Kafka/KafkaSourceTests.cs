@@ -211,9 +211,9 @@ public sealed class KafkaSourceTests : IDisposable
         _kafka.Send("trades", 1, "no JSON");
         await SettleAsync(host, "ids", 1);
 
-        var refusal = await Assert.ThrowsAsync<ConflictException>(() => host.Quarantine.ResendAsync("ids", ["kafka/test/trades"], default));
+        var refusal = await Assert.ThrowsAsync<ConflictException>(() => host.Streams.DeadLetters.ResendAsync("ids", default));
 
-        Assert.Contains("Rewind", refusal.Message);
+        Assert.Contains("stream rewind ids", refusal.Message);
         Assert.Single((await host.Quarantine.LatestAsync("ids", 10, default)).Events);
         Assert.Equal(["hubs/kafka/test/trades"], host.Uses[0].Inputs);
     }

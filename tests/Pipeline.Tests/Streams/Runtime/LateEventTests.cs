@@ -2,10 +2,15 @@ using System.Globalization;
 
 namespace Pipeline.Tests.Streams.Runtime;
 
-/// <summary>An event counts in every window that had not closed when it came, and in no other, however events are delivered.</summary>
+/// <summary>
+/// Where late events are dropped, an event counts in every window that had not closed when it came, and in no other, however events are
+/// delivered.
+/// </summary>
 [Trait("Tier", "Full")]
 public sealed class LateEventTests : IDisposable
 {
+    private const string Drop = """ "late": { "then": "drop" } """;
+
     private readonly StreamBed _bed = new();
 
     public void Dispose() => _bed.Dispose();
@@ -25,8 +30,8 @@ public sealed class LateEventTests : IDisposable
         _bed.Flush();
         await using var host = _bed.Host();
         var query = $"select (epoch(window_end) - epoch(timestamp '2026-01-31 12:00:00'))::bigint as seconds, count(*) as n from trades where symbol <> 'flush' group by symbol, {window}";
-        await host.PutAsync("whole", StreamBed.Spec(query, StreamBed.Local));
-        await host.PutAsync("shuffled", StreamBed.Spec(query));
+        await host.PutAsync("whole", StreamBed.Spec(query, $"{StreamBed.Local}, {Drop}"));
+        await host.PutAsync("shuffled", StreamBed.Spec(query, Drop));
 
         var events = _bed.Hubs.Log("trades", 0).Count;
         await host.DeliverAsync(0, 0, events);

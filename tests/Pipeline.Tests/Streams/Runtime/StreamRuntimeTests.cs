@@ -31,7 +31,7 @@ public abstract class StreamRuntimeTests(bool hasLeases) : IDisposable
         await other.DeliverAsync(0, 0, 5);
 
         var file = Assert.Single(await _bed.ListAsync("quarantine"));
-        Assert.Equal("streams/bars/1/0/00000000000000000001.jsonl", file);
+        Assert.Equal("streams/bars/1/0/00000000000000000001-1.2-unreadable.jsonl", file);
         var lines = (await _bed.ReadAsync("quarantine", file)).TrimEnd().Split('\n').Select(l => JsonElement.Parse(l)).ToList();
         Assert.Equal([1, 3], lines.Select(l => l.GetProperty("sequenceNumber").GetInt64()));
         Assert.Equal(["100", "300"], lines.Select(l => l.GetProperty("offset").GetString()));
@@ -69,8 +69,7 @@ public abstract class StreamRuntimeTests(bool hasLeases) : IDisposable
         await host.DeliverAsync(0, 0, 2);
 
         await host.PutAsync("ids", StreamBed.Spec("select trim(id)::bigint as id from trades").Replace("\"id\": \"BIGINT\"", "\"id\": \"VARCHAR\"", StringComparison.Ordinal));
-        var sent = await host.Quarantine.ResendAsync("ids", ["trades"], default);
-        await host.DeliverAsync(0, 2, 1);
+        var sent = await host.Streams.DeadLetters.ResendAsync("ids", default);
 
         Assert.Equal(1, sent);
         Assert.Equal(["[8]"], _bed.Sink.Rows(generation: 1));
@@ -97,9 +96,9 @@ public abstract class StreamRuntimeTests(bool hasLeases) : IDisposable
 
         // One of them is no number still.
         Assert.Equal(2, Assert.Single((await host.Quarantine.LatestAsync("sums", 10, default)).Events).SequenceNumber);
-        await host.Quarantine.ResendAsync("sums", ["trades"], default);
+        await host.Streams.DeadLetters.ResendAsync("sums", default);
         _bed.Flush();
-        await host.DeliverAsync(0, 3, 2);
+        await host.DeliverAsync(0, 3, 1);
         Assert.Equal(["""["S1",3.5,2]"""], _bed.Sink.Rows(generation: 2));
     }
 

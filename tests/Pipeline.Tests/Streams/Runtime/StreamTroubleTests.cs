@@ -248,9 +248,9 @@ public abstract class StreamTroubleTests(bool hasLeases) : IDisposable
         await host.DeliverAsync(0, 1, 1);
         await host.TickAsync();
 
-        var alarm = Assert.Single((await host.StateAsync("bars")).Alarms);
-        Assert.Equal("time-ahead", alarm.Kind);
-        Assert.Contains("2026-02-01 10:13:20Z", alarm.Message, StringComparison.Ordinal);
+        var alarms = (await host.StateAsync("bars")).Alarms;
+        Assert.Equal(["time-ahead", "late-events"], alarms.Select(alarm => alarm.Kind));
+        Assert.Contains("2026-02-01 10:13:20Z", alarms[0].Message, StringComparison.Ordinal);
     }
 
     [Fact]

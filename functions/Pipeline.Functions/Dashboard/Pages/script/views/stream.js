@@ -95,17 +95,26 @@ export default (root, context, { id }) => {
 
   const resend = act(async () => {
     if (!await confirm("Resend the dead letters?",
-      `They will all be resent to ${known.view?.hub ?? "the hub"}, where every stream on that hub reads them. `
-      + `Fix the stream first: events that it still cannot read will end up here again.`, "Resend all")) return;
-    const { events, hub } = await ask(`${address}/quarantine/resend`, { method: "POST" });
-    toast(`${count(events)} ${events === 1 ? "event was" : "events were"} sent to ${hub}.`);
+      "This stream will read them again. Fix it first: events that it still cannot read will end up here again.", "Resend all")) return;
+    const { events } = await ask(`${address}/quarantine/resend`, { method: "POST" });
+    toast(`${count(events)} ${events === 1 ? "event was" : "events were"} read again.`);
     turn();
   });
 
-  const lettersCard = () => card("Dead letters", known.letters?.length ? h("div", { class: "actions" }, h("span", { class: "note" }, `the latest ${count(known.letters.length)}`), h("button", { type: "button", onclick: resend }, "Resend")) : null, known.letters?.length
+  const discard = act(async () => {
+    if (!await confirm("Discard the dead letters?", "They will be deleted, and the stream's result will go on without them.",
+      "Discard all")) return;
+    await ask(`${address}/quarantine`, { method: "DELETE" });
+    turn();
+  });
+
+  const letterActions = () => h("div", { class: "actions" }, h("span", { class: "note" }, `the latest ${count(known.letters.length)}`),
+    h("button", { type: "button", onclick: resend }, "Resend"), h("button", { type: "button", onclick: discard }, "Discard"));
+
+  const lettersCard = () => card("Dead letters", known.letters?.length ? letterActions() : null, known.letters?.length
     ? table("Dead letters", [{ text: "Event" }, { text: "Reason" }, { text: "Body" }], known.letters.map(letter => h("tr", {}, h("td", { title: moment(letter.enqueuedTime) }, `${letter.partition} · ${count(letter.sequenceNumber)}`), h("td", { class: "wrap" }, letter.reason), h("td", { class: "wrap mono" }, letter.body))), "sticky tall")
     : h("p", { class: "body hint" },
-      known.letters ? "None. Events that cannot be read are stored here with the reason; the stream continues without them." : "Loading"));
+      known.letters ? "None. Events that cannot be read, or are too late to count, are stored here with the reason." : "Loading"));
 
   // The app's samples, one a minute, wherever the page has none of its own.
   const series = () => [...known.history.filter(old => !past.some(own => Math.abs(own.at - old.at) < 5000)), ...past]
