@@ -53,8 +53,10 @@ internal static partial class ConfidentialErrors
         return hasPolicy ? Message : PrivateMessage;
     }
 
+    // A failed cast quotes its value, and a broken constraint its row. A store that cannot be reached knows neither.
     private static async Task<bool> MayQuoteRealValuesAsync(IObjectStore store, string jobId, Exception exception) =>
-        exception is SqlExecutionException && await JobDataAccess.IsPrivateAsync(store, jobId, CancellationToken.None);
+        exception is not StorageException { MayHeal: true }
+        && await JobDataAccess.IsPrivateAsync(store, jobId, CancellationToken.None);
 
     /// <summary>A job with its error as the store has it.</summary>
     public static async Task<JobView> ShowAsync(IObjectStore store, JobView job, CancellationToken cancellationToken)

@@ -33,11 +33,14 @@ public sealed class JobDataAccessTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Theory]
-    [InlineData("inserting", "insert into inserting select e, e::int from (select '{0}' e)")]
+    [InlineData("inserting", "insert into inserting (email, n) select e, e::int from (select '{0}' e)")]
     [InlineData("updating", "update updating set n = ('{0}' || n)::int")]
+    [InlineData("checked", "insert into checked values ('{0}', -1, '{0}')")]
+    [InlineData("keyed", "insert into keyed values ('{0}', 2, '{0}'), ('b', 3, '{0}')")]
     public async Task Error_OfAJobThatWritesPseudonyms_ShowsRealValuesOnlyToItsOwner(string table, string sql)
     {
-        await app.RunAsync("submitter", $"create table {table} as select 'a' email, 1 n");
+        await app.RunAsync("submitter", $"create table {table} (email varchar, n int, login varchar unique, check (n > 0 or login = ''))");
+        await app.RunAsync("submitter", $"insert into {table} values ('a', 1, 'a')");
         await app.CliAsync("operator", "datasets", "pseudonyms", table, "email");
         var query = sql.Replace("{0}", Email, StringComparison.Ordinal);
         await app.SendAsync("submitter", $"POST jobs?id={table}", Accepted, $$"""{ "kind": "batch", "name": "j", "query": "{{query}}" }""");
