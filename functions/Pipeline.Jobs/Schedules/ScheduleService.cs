@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging;
 using Pipeline.Storage;
@@ -260,7 +261,9 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     {
         try
         {
-            return !Backfills.AddsRows(schedule.Spec) && jobs.Use(Json(schedule), "") is { Outputs.Count: > 0 } or { LeavesBy.Count: > 0 };
+            var json = Json(schedule);
+            return jobs.Use(json, "") is { Outputs.Count: > 0 } or { LeavesBy.Count: > 0 }
+                && !JobNode.AllIn(JsonObject.Create(SpecJson.Parse(json))!).All(job => job.KeepsAllRows());
         }
         catch (SpecException)
         {

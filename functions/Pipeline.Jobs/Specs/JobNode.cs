@@ -42,6 +42,22 @@ internal sealed class JobNode
     /// <summary>Its COPY TO; null for other jobs.</summary>
     public CopyStatement? Export => Sql is null ? null : StatementParser.Classify(Sql) as CopyStatement;
 
+    /// <summary>Whether it is known to write nothing, or only to append.</summary>
+    public bool KeepsAllRows()
+    {
+        var appends = TextOf((Json["output"] as JsonObject)?["mode"]) == "append";
+        if (Json["sink"] is not null || (Json["output"] is not null && !appends)) return false;
+        if (Script is null) return Sql is null ? appends : Statement is null or InsertStatement { Conflict: null } && Export is null;
+        try
+        {
+            return SqlScript.Parse(Script).TrueForAll(statement => new JobNode(new() { ["query"] = statement.Text }).KeepsAllRows());
+        }
+        catch (SqlException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The jobs of a spec: itself, or the steps of a workflow or a backfill at any depth.</summary>
     public static IEnumerable<JobNode> AllIn(JsonObject spec)
     {

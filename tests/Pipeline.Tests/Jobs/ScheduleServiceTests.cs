@@ -117,6 +117,28 @@ public sealed class ScheduleServiceTests
         Assert.All(_started, job => Assert.Equal(OrchestrationRuntimeStatus.Running, job.RuntimeStatus));
     }
 
+    [Theory]
+    [InlineData(""" "query": "insert into log from t" """, false)]
+    [InlineData(""" "query": "begin; insert into log from t; insert into more from t; commit; select 1" """, false)]
+    [InlineData(""" "query": "from t", "output": { "dataset": "log", "mode": "append" } """, false)]
+    [InlineData(""" "query": "create or replace table report as from t" """, true)]
+    [InlineData(""" "query": "insert into log from t; create or replace table report as from t" """, true)]
+    [InlineData(""" "query": "delete from report; insert into report from t" """, true)]
+    [InlineData(""" "query": "insert into log from t; copy t to 'lake:report.csv'" """, true)]
+    [InlineData(""" "query": "insert into report from t on conflict (id) do update set n = excluded.n" """, true)]
+    [InlineData(""" "query": "insert into log from t; from t", "output": { "dataset": "report", "mode": "replace" } """, true)]
+    public async Task StartDue_OnTime_WaitsForTheJobBefore_UnlessItOnlyAppends(string fields, bool waits)
+    {
+        _kind.Setup(k => k.Use(It.IsAny<JobSpec>(), It.IsAny<string>()))
+            .Returns((JobSpec _, string by) => new DataUse(by, [], [DataUse.Dataset("report")]));
+        await PutAsync($$"""{ "kind": "batch", "name": "Daily", "id": "daily", "schedule": "0 5 * * *", {{fields}} }""");
+        await StartDueAsync("2026-12-21T05:00Z");
+        await StartDueAsync("2026-12-22T05:00Z");
+
+        Assert.Equal(2, _started.Count);
+        Assert.Equal(waits, _started[0].RuntimeStatus != OrchestrationRuntimeStatus.Running);
+    }
+
     [Fact]
     public async Task StartDue_HostDiedBeforeItNotedTheJob_StartsNoOther()
     {
