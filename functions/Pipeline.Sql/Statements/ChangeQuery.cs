@@ -23,8 +23,6 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
     /// <exception cref="SqlException">It names columns that the target lacks.</exception>
     public static ChangeQuery Of(MergeStatement statement, StatementTarget target, ValueTypes? types = null)
     {
-        foreach (var condition in statement.Clauses.Select(clause => clause.Condition?.ToString()).Append(statement.Source?.On))
-            PseudonymConditions.Check(condition ?? "", target.Pseudonymised);
         var alias = SqlText.Name(statement.Alias);
         var clauses = statement.Clauses.Select(clause => (Clause: clause, Values: ValuesOf(clause, statement, target))).ToList();
         var updated = clauses.Where(c => c.Clause.Action == RowAction.Update).SelectMany(c => c.Values.Keys).ToHashSet();

@@ -18,6 +18,8 @@ public sealed class PseudonymSafetyTests
         ];
         foreach (var sql in statements)
             Assert.Contains("is pseudonymised", (await app.TryAsync("query", sql)).Error, StringComparison.Ordinal);
+        var bound = await app.TryAsync("query", "delete from people where email = $who", "--set", $"who={Anna}");
+        Assert.Contains("is pseudonymised", bound.Error, StringComparison.Ordinal);
         var pseudonym = await app.QueryAsync("select email from people");
         await app.RunAsync("query", $"delete from people where email <> '' and email = '{pseudonym}'");
 

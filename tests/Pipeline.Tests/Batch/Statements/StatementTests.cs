@@ -191,6 +191,31 @@ public sealed class StatementTests : IAsyncLifetime
         Assert.Contains("pseudonymised in the target table but not in the source", byValue, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("delete from t where 'b' = v", true)]
+    [InlineData("delete from t where t.v::text = lower('B')", true)]
+    [InlineData("delete from t where v is not distinct from 'b'", true)]
+    [InlineData("delete from t where v in ('psn1-0', 'b')", true)]
+    [InlineData("delete from t where v = any (['b'])", true)]
+    [InlineData("delete from t where id > 0 and (id < 0 or v not like '%b')", true)]
+    [InlineData("delete from t where id in (select id from t where v = 'b')", true)]
+    [InlineData("merge into t x using (select 1 id) s on x.id = s.id when matched and x.v = 'b' then delete", true)]
+    [InlineData("delete from t where v like '%'", false)]
+    [InlineData("delete from t where v in (select v from t where id::text = '1')", false)]
+    [InlineData("merge into t using t s on coalesce(t.v, '-') = coalesce(s.v, '-') and t.id = s.id when matched then delete", false)]
+    [InlineData("delete from t where length(v) > 3 and id::text = '1'", false)]
+    [InlineData("delete from t where coalesce(v, 'none') = ''", false)]
+    [InlineData("merge into t using (select 1 id, 'b' v) s on t.id = s.id and s.v = 'b' when matched then delete", false)]
+    [InlineData("merge into t using (select 9 id, 'b' v) s on t.id = s.id when not matched and v = 'b' then insert *", false)]
+    public async Task Condition_OnAPseudonymisedColumn_IsRejectedIfItHasARealValue(string sql, bool isRejected)
+    {
+        await Bed.Get<PseudonymRewriter>().SetAsync("t", ["v"], default);
+        await Bed.Get<PseudonymRewriter>().RewriteAsync("t", TimeSpan.MaxValue, default);
+
+        if (isRejected) Assert.Contains("is pseudonymised", await Bed.RefusedAsync(sql), StringComparison.Ordinal);
+        else Assert.Matches("^[0-9,]+$", await Bed.SqlAsync(sql));
+    }
+
     [Fact]
     public async Task EarlierVersion_AfterChanges_IsReadAndRestored()
     {
