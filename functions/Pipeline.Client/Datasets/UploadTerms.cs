@@ -17,6 +17,10 @@ internal sealed record UploadTerms
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool OverwritesRows { get; init; }
 
+    /// <summary>Whether the sender knows that a file corrects none that has its name in a folder above or below it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasExactPaths { get; init; }
+
     /// <summary>Whether a file counts although another has its content.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AllowsDuplicates { get; init; }
@@ -45,6 +49,7 @@ internal sealed record UploadTerms
     {
         Folder is null ? null : $"folder={Uri.EscapeDataString(Folder)}",
         OverwritesRows ? "overwriteRows=1" : null,
+        HasExactPaths ? "exactPaths=1" : null,
         AllowsDuplicates ? "allowDuplicates=1" : null,
         IsCopy ? "copy=1" : null,
     }.OfType<string>();

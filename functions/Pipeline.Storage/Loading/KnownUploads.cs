@@ -51,7 +51,7 @@ internal sealed record KnownUploads(IReadOnlySet<string> Unchanged, IReadOnlySet
             if (file is not { Source: not null, Terms.Appends: false }) return own is null ? [] : [own];
             var known = FileRecords.BySource(table)[file.Source].Concat(namesakes.Value[file.Name]).Append(own).OfType<FileRecord>()
                 .DistinctBy(one => one.Name).ToList();
-            return known.Count > 0 || file.Terms.IsCopy ? known
+            return known.Count > 0 || file.Terms.IsCopy || file.Terms.HasExactPaths ? known
                 : byFileName.Value[Path.GetFileName(file.Name)].Where(other => MayBeFromAnotherLevel(file, other));
         }
     }

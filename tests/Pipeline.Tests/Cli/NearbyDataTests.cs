@@ -59,6 +59,20 @@ public sealed class NearbyDataTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Run_WithANewFile_KeepsTheRowsOfAnothersFileWithItsNameInAFolder()
+    {
+        Write(Sample, "n\n1\n");
+        await RunAsync();
+        Write("elsewhere/north/s.csv", "n\n50\n");
+        await _app.RunAsync("upload", _app["elsewhere"], "stock");
+
+        Write("data/stock/s.csv", "n\n300\n");
+
+        Assert.Equal("351", await RunAsync());
+    }
+
+    [Fact]
     public async Task Run_AfterOthersWroteToItsDataset_ReplacesOnlyItsOwnFiles()
     {
         Write(Sample, "n\n1\n");

@@ -21,7 +21,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
     private static readonly UploadTerms s_ofCopy = new() { IsCopy = true, OverwritesRows = true };
 
     // The receipts have shown which rows came from the folder.
-    private static readonly UploadTerms s_ofFolder = new() { OverwritesRows = true };
+    private static readonly UploadTerms s_ofFolder = new() { OverwritesRows = true, HasExactPaths = true };
 
     private readonly UploadReceipts _receipts = new(context);
     private readonly string _options = Fingerprint.Of(text.ToQuery().Append(ReaderVersion));
