@@ -12,21 +12,32 @@ internal sealed class SubscriptionTurns(JobService jobs, JobReceipts receipts, I
 
     private static readonly TimeSpan s_briefWait = TimeSpan.FromSeconds(10);
 
-    /// <summary>Gives a job the turn. Unless the last one ends soon, notes that the dataset's change waits, and returns false.</summary>
-    public async Task<bool> TryTakeAsync(
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
+
+    // A job that has had the turn for so long, and does not exist, has lost its starter.
+    private static readonly TimeSpan s_maxStart = TimeSpan.FromMinutes(1);
+
+    /// <summary>Starts a job in its turn. Unless that comes soon, notes that the dataset's change waits, and returns false.</summary>
+    public async Task<bool> TryStartAsync(
         DurableTaskClient client, Subscription subscription, string id, string dataset, CancellationToken ct)
     {
-        var receipt = $"turns/{subscription.Name}.json";
-        var last = (await WorkflowFiles.FindAsync<JobReceipt>(store, JobReceipts.Folder + receipt, ct))?.JobId;
-        if (last == id) return true;
-        if (last is not null && !await EndsSoonAsync(client, last, ct))
+        var turn = new JobReceipt($"turns/{subscription.Name}.json", Accepted: true, id, [], receipts.Now);
+        if (await TakeSoonAsync(client, turn, ct) is not { } etag)
         {
             await store.WriteAsync(JobFiles.Container, Waiting + dataset, new MemoryStream(), WriteCondition.None, ct);
             return false;
         }
 
-        await receipts.WriteAsync(receipt, id, [], ct);
-        return true;
+        try
+        {
+            await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, ct);
+            return true;
+        }
+        catch (Exception e) when (e is SpecException or DataPolicyException)
+        {
+            await receipts.TryWriteAsync(turn with { Accepted = false, JobId = null }, WriteCondition.IfMatch(etag), ct);
+            throw;
+        }
     }
 
     /// <summary>Takes the notes of the datasets whose changes wait. The sweep makes up for a caller that dies.</summary>
@@ -37,19 +48,37 @@ internal sealed class SubscriptionTurns(JobService jobs, JobReceipts receipts, I
         return notes.ConvertAll(note => note.Path[Waiting.Length..]);
     }
 
-    private async Task<bool> EndsSoonAsync(DurableTaskClient client, string id, CancellationToken ct)
+    // The ETag of the turn's receipt; null if another job keeps the turn.
+    private async Task<string?> TakeSoonAsync(DurableTaskClient client, JobReceipt turn, CancellationToken ct)
     {
-        if (!SubscribedRefresh.IsActive((await jobs.FindAsync(client, id, ct))?.Status)) return true;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeout.CancelAfter(s_briefWait);
         try
         {
-            await client.WaitForInstanceCompletionAsync(id, timeout.Token);
-            return true;
+            while (true)
+            {
+                var last = await store.FindJsonAsync<JobReceipt>(
+                    JobFiles.Container, JobReceipts.Folder + turn.Source, StoredJson.Options, ct);
+                if (last?.Value.JobId == turn.JobId) return last?.ETag;
+                if (last?.Value is { JobId: { } other, At: var takenAt })
+                {
+                    var status = (await jobs.FindAsync(client, other, ct))?.Status;
+                    if (status is null && receipts.Now - takenAt < s_maxStart)
+                    {
+                        await Task.Delay(s_pollInterval, timeout.Token);
+                        continue;
+                    }
+
+                    if (SubscribedRefresh.IsActive(status)) await client.WaitForInstanceCompletionAsync(other, timeout.Token);
+                }
+
+                var condition = last is { ETag: var etag } ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
+                if (await receipts.TryWriteAsync(turn, condition, ct) is { } taken) return taken.ETag;
+            }
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            return false;
+            return null;
         }
     }
 }

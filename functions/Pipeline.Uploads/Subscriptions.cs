@@ -94,9 +94,8 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
             }
 
             var turns = new SubscriptionTurns(jobs, receipts, store);
-            if (await receipts.WrittenAtAsync(receipt, cancellationToken) is null
-                && !await turns.TryTakeAsync(client, subscription, id, upload.Dataset, cancellationToken))
-                return null;
+            if (await receipts.WrittenAtAsync(receipt, cancellationToken) is null)
+                return await turns.TryStartAsync(client, subscription, id, upload.Dataset, cancellationToken) ? id : null;
             await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, cancellationToken);
             return id;
         }

@@ -28,6 +28,10 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
         await store.WriteAsync(JobFiles.Container, Folder + receipt.Source, json, WriteCondition.None, ct);
     }
 
+    /// <summary>Writes a receipt; null if the condition does not hold.</summary>
+    internal Task<ObjectInfo?> TryWriteAsync(JobReceipt receipt, WriteCondition condition, CancellationToken ct) => store.TryWriteAsync(
+        JobFiles.Container, Folder + receipt.Source, JsonSerializer.SerializeToUtf8Bytes(receipt, StoredJson.Options), condition, ct);
+
     /// <summary>Whether this version of a spec has its receipt. Those of earlier versions of the app tell that by their time.</summary>
     internal async Task<bool> HasAsync(ObjectInfo spec, CancellationToken ct)
     {

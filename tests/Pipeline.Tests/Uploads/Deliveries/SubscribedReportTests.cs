@@ -111,29 +111,34 @@ public sealed class SubscribedReportTests(SharedCluster shared) : IClassFixture<
         Assert.Equal([JobStatus.Completed, JobStatus.Completed], (await JobsAsync("fed")).Select(job => job.Status));
     }
 
-    [Fact]
-    public async Task Change_DuringTheJobOfAnEarlierOne_WaitsAndHasTheLastWord()
+    [Theory]
+    [InlineData("level", "gauge", true)]
+    [InlineData("speed", "dial", false)]
+    public async Task Change_DuringTheJobOfAnEarlierOne_WaitsAndHasTheLastWord(string source, string report, bool hasStarted)
     {
-        await _session.RunAsync("create table level as select 0 n");
-        await new DeliveryFolder(_cluster, "level").SubscribeAsync("gauge", "create or replace table gauge as from level");
-        using var held = _cluster.Storage.Hold(request => request.Method == "PUT" && request.Path == DeltaPath.Commit("gauge", 0));
-        await ChangeAsync(1);
+        await _session.RunAsync($"create table {source} as select 0 n");
+        await new DeliveryFolder(_cluster, source).SubscribeAsync(report, $"create or replace table {report} as from {source}");
+        using var held = _cluster.Storage.Hold(request => request.Method == "PUT"
+            && (hasStarted ? request.Path == DeltaPath.Commit(report, 0) : request.Path.StartsWith("sub-", StringComparison.Ordinal)));
+        var first = ChangeAsync(1);
         await held.Sent;
+        if (hasStarted) await first;
 
         await ChangeAsync(2);
-        Assert.Single(await JobsAsync("gauge"));
+        Assert.Equal(hasStarted ? 1 : 0, (await JobsAsync(report)).Count);
         held.Release();
+        await first;
         await _cluster.SettleAsync();
         await TickAsync(1);
         await _cluster.SettleAsync();
 
-        Assert.Equal("2", await _session.RunAsync("from gauge"));
+        Assert.Equal("2", await _session.RunAsync($"from {report}"));
 
         async Task ChangeAsync(int n)
         {
             _cluster.Clock.Advance(TimeSpan.FromSeconds(2));
-            await _session.RunAsync($"update level set n = {n}");
-            await Create<UploadManifests>(0).WriteAsync("level", default);
+            await _session.RunAsync($"update {source} set n = {n}");
+            await Create<UploadManifests>(0).WriteAsync(source, default);
             await Create<JobSweep>(0).RunAsync(_cluster.Hub.Client, DateTimeOffset.UnixEpoch, default);
         }
     }
