@@ -7,11 +7,11 @@ namespace Pipeline.Batch;
 internal static class OutputSources
 {
     /// <summary>The sources; null if the job has only a result.</summary>
-    /// <param name="query">The job's query.</param>
-    /// <param name="open">The tables and views in its spec.</param>
+    /// <param name="job">The job.</param>
     /// <param name="plan">Its plan.</param>
-    public static async Task<IReadOnlyList<DataSource>?> FindAsync(LoweredQuery query, IReadOnlyList<OpenTable> open, BatchPlan plan)
+    public static async Task<IReadOnlyList<DataSource>?> FindAsync(LoweredJob job, BatchPlan plan)
     {
+        var (query, open, _) = job;
         var spec = query.Spec;
         if (plan.Output is null && spec is { Export: null, Sink: null, Apply: not DistributeSpec }) return null;
         var read = plan.Tables.Select(table => table.Dataset).ToHashSet();
@@ -33,7 +33,7 @@ internal static class OutputSources
             var owner = query.Statement?.Refresh?.HiddenFromOwner?.GetValueOrDefault(table.Dataset.Name);
             var reader = isBehindView ? owner ?? table.HiddenFrom : null;
             // The sources of a view are among the job's own.
-            var own = table.View is null ? versions.SelectMany(version => DataSource.Of(name, version.Metadata))
+            var own = table.View is null ? versions.SelectMany(version => DataSource.Of(name, version, job.OpenedAt))
                 : [new DataSource(DataUse.Dataset(name)) { Revision = 0 }];
             sources.AddRange(own.Select(source => source.Via is null ? source with { ReadBy = reader, Through = through } : source));
         }

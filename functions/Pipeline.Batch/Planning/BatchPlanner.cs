@@ -69,6 +69,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             Streams = publisher.Streams,
             Schedules = publisher.Schedules,
         };
+        var openedAt = catalog.Time.GetUtcNow();
         // A query that names tables can be checked against them only if all of them are there.
         var open = await OpenAsync(lowering, spec, faults, cancellationToken);
         if (spec.Query.Length > 0 && faults.Exists(f => f.Pointer.StartsWith("/tables", StringComparison.Ordinal)))
@@ -79,7 +80,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
             : await lowering.LowerAsync(spec, open, faults, cancellationToken);
-        return new LoweredJob(lowered, open, faults) { Relations = catalog.Relations };
+        return new LoweredJob(lowered, open, faults) { Relations = catalog.Relations, OpenedAt = openedAt };
     }
 
     /// <summary>The second half. Without a job's id, it only checks.</summary>
@@ -132,7 +133,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             Checks = spec.Checks,
             Export = spec.Export,
             TargetLog = await TargetLog.FindAsync(job.Relations, lowered, cancellationToken),
-            Sources = await OutputSources.FindAsync(lowered, open, plan),
+            Sources = await OutputSources.FindAsync(job, plan),
             Reads = await OutputReads.FindAsync(job, query, plan, cancellationToken),
             Notes = lowered.Statement?.Refresh is { } refresh
                 ? [$"Refresh: {refresh.Mode}, because {refresh.Reason}.", .. plan.Notes] : plan.Notes,

@@ -15,6 +15,9 @@ internal sealed record LoweredJob(LoweredQuery Query, IReadOnlyList<OpenTable> O
     /// <summary>Has its names as they were resolved.</summary>
     public required RelationCatalog Relations { get; init; }
 
+    /// <summary>When it began to open its tables.</summary>
+    public required DateTimeOffset OpenedAt { get; init; }
+
     /// <summary>Whether DuckDB alone skips the files and row groups that its conditions rule out.</summary>
     public bool SkipsPruning { get; init; }
 

@@ -163,7 +163,8 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
 
     private IEnumerable<SourceRef> NeededSourcesOf(AccessNode node) =>
         UsesOwnersRights(node) ? [] : node.Sources.Where(source => !_user.ActsAs(source.ReadBy))
-            .Select(source => _user.Is(source.UsedBy) ? VersionScope.Latest.Within(source) : source);
+            .Select(source => _user.Is(source.UsedBy) ? VersionScope.Latest.Within(source) : source)
+            .Select(source => Owns(node) ? source with { ReadAt = null } : source);
 
     private bool Opens(AccessNode node, AccessNode source) => rules.On(node.Subject).Grants.Concat(rules.On(node.Schema?.Subject).Grants)
         .Where(grant => grant.AppliesTo(_user) && !grant.IsAfter(node.Succession))
@@ -189,9 +190,10 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         foreach (var node in nodes)
         {
             if (UsesOwnersRights(node) && !await MayOwnerReadAsync(node)) return node;
-            var asRead = node.TableId is null || ReferenceEquals(node, root) ? node
-                : node with { Succession = node.Succession ?? await FindCopiedVersionAsync(node, nodes) ?? earliest };
-            if (ReferenceEquals(node, root) || PrivilegeOn(asRead) > Privilege.None) continue;
+            if (ReferenceEquals(node, root)) continue;
+            var succession = node.Succession ?? await FindCopiedVersionAsync(node, nodes) ?? (node.TableId is null ? null : earliest);
+            var asRead = node with { Succession = succession };
+            if (PrivilegeOn(asRead) > Privilege.None) continue;
             if ((await WalkAsync(Unopened(root), Unopened)).Exists(reached => ReferenceEquals(reached, node))) return asRead;
 
             IEnumerable<SourceRef> Unopened(AccessNode derived) => Opens(derived, node) ? [] : NeededSourcesOf(derived);
@@ -203,13 +205,22 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
     // Even the latest version of a copy has the rows that its source had then. Null if the user's grant covers that version.
     private async Task<Succession?> FindCopiedVersionAsync(AccessNode source, List<AccessNode> nodes)
     {
-        var name = Securables.Of(source.Subject)?.Name;
-        var copies = nodes.FindAll(node => node.TableId != source.TableId && !Owns(node)
-            && node.Ancestors.Contains(name, StringComparer.OrdinalIgnoreCase));
-        if (copies.Count == 0 || name is null) return null;
-        var (copiedAt, grantedAt) = (copies.Min(copy => copy.CopiedAt), ReadableSince(source));
-        if (copiedAt >= grantedAt || copiedAt >= source.CommittedAt || grantedAt == DateTimeOffset.MaxValue) return null;
-        return await graph.IsUnchangedBetweenAsync(name, copiedAt, grantedAt) ? null : new Succession(copiedAt);
+        var grantedAt = ReadableSince(source);
+        if (grantedAt == DateTimeOffset.MaxValue || Securables.Of(source.Subject)?.Type != SecurableType.Table) return null;
+        var copies = nodes.Where(node => (node.TableId is null || node.TableId != source.TableId) && !Owns(node))
+            .SelectMany(node => node.Copied)
+            .Where(copy => copy.ReadAt < grantedAt && string.Equals(copy.Name, source.ListedAs, StringComparison.OrdinalIgnoreCase));
+        foreach (var copy in copies.DistinctBy(copy => (copy.Id, copy.ReadAt)).OrderBy(copy => copy.ReadAt))
+        {
+            // Views and plain folders have no versions.
+            if (copy.Id is null && source.TableId is null && (copy.Revision is not null || !source.IsMissing)) continue;
+            var (table, readAt) = (copy.Id is null ? source : nodes.Find(node => node.TableId == copy.Id), copy.ReadAt!.Value);
+            var isCovered = table?.TableId is not null && (readAt >= table.CommittedAt
+                || await graph.IsUnchangedBetweenAsync(Securables.Of(table.Subject)!.Name, readAt, grantedAt));
+            if (!isCovered) return new Succession(readAt);
+        }
+
+        return null;
     }
 
     private async Task<bool> MayOwnerReadAsync(AccessNode view)

@@ -43,7 +43,6 @@ internal sealed class AccessGraph(
         var latest = await GetAllVersionsAsync(DataUse.Dataset(version.Name));
         if (succession is null && latest.Lineage == version.Metadata!.Configuration.GetValueOrDefault(TableLineage.Setting)) return this;
         var past = await WithLineageAsync(latest, version.Metadata!);
-        if (succession is not null) past = past with { CopiedAt = CopyTime.OfAllVersions(version.Metadata!) };
         var owners = latest.Sources.Where(edge => edge.Move is not null && edge.EndedAt > TableLineage.Of(version.Metadata).Revision)
             .Select(edge => edge with { EndedAt = null });
         return With(rules, [past with { Sources = [.. past.Sources, .. owners], Succession = succession, IsPlainView = false }]);
@@ -93,7 +92,7 @@ internal sealed class AccessGraph(
         if (source.Since == DateTimeOffset.MaxValue || (source.TableId is not null && source.TableId == current.TableId))
             return Narrow(current, source);
         var tombstone = await documents.Tombstones.FindAsync(source.Subject, ct);
-        var named = Narrow(source.TableId is null ? current : current with { Sources = [], IsPlainView = false }, source);
+        var named = Narrow(source.TableId is null ? current : current with { Sources = [], Copied = [], IsPlainView = false }, source);
         if (tombstone is null || tombstone.At < source.Since) return named;
 
         foreach (var name in tombstone.RenamedTo.Where(_ => source.TableId is not null))
@@ -103,8 +102,16 @@ internal sealed class AccessGraph(
 
         var stored = tombstone.Sources.Select(edge => edge.IsVersioned ? VersionScope.Latest.Within(edge) : edge);
         var deleted = source.Versions.Narrow(new AccessNode(source.Subject) { Sources = [.. stored] });
-        var successors = tombstone.RenamedTo.Select(name => source with { Subject = name });
-        return named with { Sources = [.. named.Sources, .. deleted.Sources, .. successors], IsPlainView = false };
+        var successors = tombstone.RenamedTo.Select(name => source with { Subject = name, RenamedFrom = named.ListedAs });
+        // Any other reader lists these itself.
+        var copied = tombstone.Sources.Where(edge => source.AnyVersionSince is not null && edge.EndedAt != 0)
+            .Select(edge => new DataSource(edge.Subject, edge.TableId) { ReadAt = edge.ReadAt, Revision = edge.IsVersioned ? 0 : null });
+        return named with
+        {
+            Sources = [.. named.Sources, .. deleted.Sources, .. successors],
+            Copied = [.. named.Copied, .. copied],
+            IsPlainView = false,
+        };
     }
 
     // Only its own grants count here: its sources are in the lineage of the name that it has left.
@@ -119,13 +126,20 @@ internal sealed class AccessGraph(
         var addsNothing = current.TableId != edge.TableId && (!grants.IsClosed || grants.CopiedFrom == move.From)
             && current.Schema?.Subject == (await SchemaOfAsync(move.From)).Subject;
         var node = addsNothing ? new AccessNode($"former/{edge.Subject}") : current;
-        return node with { Sources = later, Ancestors = [], IsPlainView = false, FormerSubject = DataUse.Dataset(move.From) };
+        return node with { Sources = later, Ancestors = [], Copied = [], IsPlainView = false, FormerSubject = DataUse.Dataset(move.From) };
     }
 
     // Its reader knows a table by the name that it had.
     private static AccessNode Narrow(AccessNode node, SourceRef edge)
     {
-        var narrowed = edge.Versions.Narrow(node with { Subject = edge.Subject }) with { Subject = node.Subject };
+        var narrowed = edge.Versions.Narrow(node with { Subject = edge.Subject }) with
+        {
+            Subject = node.Subject,
+            ListedAs = edge.RenamedFrom ?? edge.Subject,
+            Copied = node.CommittedAt >= edge.AnyVersionSince
+                ? [.. node.Copied.Where(source => source.EndedAt != 0).Select(source => source with { ReadAt = source.EarliestReadAt })]
+                : [.. node.Copied.Where(source => source.EndedAt is null)],
+        };
         // The spec and the result of another's job may have values that the table has lost since.
         if (edge.Versions != VersionScope.All || edge.QuotedAt is not { } at) return narrowed;
         return node.TableId is not null && node.CommittedAt < at ? narrowed : narrowed with { Succession = new(at) };
@@ -156,7 +170,7 @@ internal sealed class AccessGraph(
             return subject.Split('/', 2) switch
             {
                 [DatasetFolders.Container, var name] when ConnectedName.Parse(name) is { } table =>
-                    node with { Sources = await NearestAsync(await documents.ListExportedAsync(table, ct)) },
+                    await WithSourcesAsync(node, await documents.ListExportedAsync(table, ct)),
                 [JobFiles.Container or JobFiles.Results, var id] => await JobAsync(node, id),
                 [_, var name] when !ObjectName.IsSegment(name) => node with { IsMissing = true },
                 [DatasetFolders.Container, var name] => await DatasetAsync(node, name),
@@ -218,7 +232,6 @@ internal sealed class AccessGraph(
             Creator = IdentityOf(TableRules.CreatorOf(table)),
             OpenPrivilege = TableRules.IsEnabled(table, TableRules.WritesNeedGrant) ? Privilege.Select : Privilege.Modify,
             CommittedAt = table.CommittedAt,
-            CopiedAt = CopyTime.Of(table),
             Sources = [.. node.Sources, .. named.Select(subject => new SourceRef(subject))],
         };
     }
@@ -230,6 +243,7 @@ internal sealed class AccessGraph(
         var stored = lineage.Sources;
         var ofJobs = (rules.SourcesFromJobs?.GetValueOrDefault(id) ?? [])
             .Except(stored.Where(source => source is { Via: null, EndedAt: null }).Select(source => source.Name));
+        node = await WithSourcesAsync(node, stored);
         return node with
         {
             TableId = id,
@@ -237,11 +251,14 @@ internal sealed class AccessGraph(
             Ancestors = [.. DataUse.Datasets(stored.Where(source => source.EndedAt is null).Select(source => source.Name)).Distinct()],
             Sources =
             [
-                .. await NearestAsync(stored), .. ofJobs.Select(subject => new SourceRef(subject)),
+                .. node.Sources, .. ofJobs.Select(subject => new SourceRef(subject)),
                 .. (lineage.Predecessors ?? []).Select(SourceRef.Of),
             ],
         };
     }
+
+    private async Task<AccessNode> WithSourcesAsync(AccessNode node, IReadOnlyList<DataSource> sources) =>
+        node with { Sources = await NearestAsync(sources), Copied = sources };
 
     private async Task<AccessNode> ViewAsync(AccessNode node, ViewDefinition view)
     {

@@ -32,8 +32,11 @@ internal sealed record AccessNode(string Subject)
     /// <summary>For a table, the time of its latest version.</summary>
     public DateTimeOffset CommittedAt { get; init; }
 
-    /// <summary>For a table, its <see cref="CopyTime"/>.</summary>
-    public DateTimeOffset CopiedAt { get; init; }
+    /// <summary>The direct and indirect sources of a table or an export, which tell how old its rows of each are.</summary>
+    public IReadOnlyList<DataSource> Copied { get; init; } = [];
+
+    /// <summary>The subject by which its readers list it. It may have been renamed since.</summary>
+    public string? ListedAs { get; init; }
 
     /// <summary>If it stands for an earlier version, the end of that version.</summary>
     public Succession? Succession { get; init; }

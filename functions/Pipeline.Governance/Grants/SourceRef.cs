@@ -22,6 +22,13 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
     /// <summary>Whether its reader has listed all that it had been made from.</summary>
     public bool IsVersioned { get; init; }
 
+    /// <inheritdoc cref="DataSource.EarliestReadAt"/>
+    public DateTimeOffset? ReadAt { get; init; }
+
+    /// <summary>If it follows a rename, the subject that was read; otherwise null.</summary>
+    [JsonIgnore]
+    public string? RenamedFrom { get; init; }
+
     /// <summary>Which of its versions were read.</summary>
     [JsonIgnore]
     public VersionScope Versions { get; init; } = VersionScope.All;
@@ -34,6 +41,10 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
     [JsonIgnore]
     public DateTimeOffset? QuotedAt { get; init; }
 
+    /// <summary>If any version since some time may have been read, that time; otherwise null.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? AnyVersionSince => Versions == VersionScope.All ? QuotedAt ?? ReadAt : null;
+
     /// <summary>Only what has the name now.</summary>
     public static SourceRef Current(string subject) => new(subject, Since: DateTimeOffset.MaxValue) { Versions = VersionScope.Latest };
 
@@ -42,6 +53,7 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
     {
         Through = source.Through,
         EndedAt = source.EndedAt,
+        ReadAt = source.EarliestReadAt,
         IsVersioned = source.Revision is not null,
         Versions = source.Revision is null ? VersionScope.All : listed,
     };
@@ -52,13 +64,14 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
 
     /// <summary>One edge that is at least as strict as each of several to the same name.</summary>
     public static SourceRef Merge(IEnumerable<SourceRef> edges) =>
-        edges.Select(edge => edge with { Versions = VersionScope.All, UsedBy = null }).Distinct().ToList() switch
+        edges.Select(edge => edge with { Versions = VersionScope.All, UsedBy = null, ReadAt = null }).Distinct().ToList() switch
         {
-            [var only] => only,
+            [var only] => only with { ReadAt = edges.Min(edge => edge.ReadAt) },
             var same => new SourceRef(same[0].Subject, ReadBy: same[0].ReadBy)
             {
                 EndedAt = same.TrueForAll(edge => edge.EndedAt is not null) ? same.Max(edge => edge.EndedAt) : null,
                 IsVersioned = same.TrueForAll(edge => edge.IsVersioned),
+                ReadAt = edges.Min(edge => edge.ReadAt),
                 Move = same.MinBy(edge => edge.Move?.At)!.Move,
             },
         };

@@ -93,6 +93,73 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
         AssertIsDenied(await shared.Analyst.TryAsync("from tip_copy"));
     }
 
+    [Theory]
+    [InlineData("itself", "create or replace table $c as from $c", "$c")]
+    [InlineData("dropped", "create table $d as from $c; drop table $c purge", "$d")]
+    [InlineData("renewed", "create table $d as from $c; create or replace table $c as from $t", "$d")]
+    [InlineData("inserted", "create table $d as from $t; insert into $d from $c; drop table $c purge", "$d")]
+    [InlineData("merged", "create table $d as from $t; merge into $d using $c on false when not matched then insert; drop table $c", "$d")]
+    [InlineData("viewed", "create materialized view $d as from $c; create or replace table $c as from $t", "$d")]
+    [InlineData("refreshed", "create materialized view $d as from $c; insert into $c values (1); refresh materialized view $d", "$d")]
+    [InlineData("travelled", "create table $d as from $t at (version => 0)", "$d")]
+    [InlineData("moved", "alter table $c rename to $d", "$d")]
+    [InlineData("undropped", "drop table $c; undrop table $c", "$c")]
+    [InlineData("swapped", "create table $d as from $t; begin; drop table $d; alter table $c rename to $d; commit", "$d")]
+    [InlineData("renamed", "alter table $t rename to $d", "$c")]
+    [InlineData("twice", "alter table $t rename to $d; alter table $d rename to $d2", "$c")]
+    [InlineData("gone", "drop table $t purge", "$c")]
+    [InlineData("reborn", "drop table $t purge; create table $t as select 0 pay", "$c")]
+    public async Task BlankedValue_InACopy_StaysClosedWhereverItGoes(string name, string statements, string read)
+    {
+        await CopyThenBlankAndGrantAsync(name);
+        await _owner.RunAsync(statements.Replace("$", $"{name}_").Split("; "));
+        _cluster.ExpireCaches();
+
+        Assert.Contains("5200", await _owner.RunAsync($"from {read.Replace("$", $"{name}_")}"));
+        AssertIsDenied(await shared.Analyst.TryAsync($"from {read.Replace("$", $"{name}_")}"));
+    }
+
+    [Theory]
+    [InlineData("rebuilt", "create or replace table $c as from $t")]
+    [InlineData("purged", "drop table $c purge")]
+    public async Task BlankedValue_InAnothersResultFromACopy_StaysClosedOnceTheCopyHasLostIt(string name, string statement)
+    {
+        await CopyThenBlankAndGrantAsync(name);
+        await _owner.RunAsync($"create table {name}_d as from {name}_c");
+        string[] jobs = [(await _owner.RunJobAsync($"from {name}_c")).Id, (await _owner.RunJobAsync($"from {name}_d")).Id];
+        await _owner.RunAsync(statement.Replace("$", $"{name}_"), statement.Replace("$c", "$d").Replace("$", $"{name}_"));
+        _cluster.ExpireCaches();
+
+        foreach (var job in jobs) AssertIsDenied(await shared.Analyst.SendAsync(HttpMethod.Get, $"jobs/{job}/result"));
+    }
+
+    [Theory]
+    [InlineData("joined", "create table $d as select pay from $t, $rates")]
+    [InlineData("again", "create or replace table $c as from $t; create table $d as from $c; drop table $c purge")]
+    [InlineData("named", "create table $d as from $t; update $t set pay = 1; alter table $t rename to $u; alter table $u rename to $v")]
+    [InlineData("pinned", "update $t set pay = 1; create table $d as from $t at (version => 1)")]
+    [InlineData("left", "create table $d as from $t; drop table $t purge")]
+    public async Task Copy_OfACoveredVersion_IsOpenHoweverOldItsOtherSourcesAre(string name, string statements)
+    {
+        await _owner.RunAsync($"create table {name}_base as select 1 n", $"create table {name}_rates as from {name}_base");
+        await CopyThenBlankAndGrantAsync(name);
+        await _owner.RunAsync(statements.Replace("$", $"{name}_").Split("; "));
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0", await shared.Analyst.RunAsync($"from {name}_d"));
+    }
+
+    [Fact]
+    public async Task Copy_OfATableThatWasBlankedByReplacingIt_IsOpen()
+    {
+        await _owner.RunAsync("create table wages as select 5200 pay", "revoke all on wages from public");
+        await _owner.RunAsync("create or replace table wages as select 0 pay from wages", "create table wage_copy as from wages");
+        await _owner.RunAsync("grant select on wages to analyst");
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0 0", await shared.Analyst.RunAsync("from wages union all from wage_copy"));
+    }
+
     [Fact]
     public async Task Table_ThatMovesToAGrantedSchema_OpensNoEarlierVersion()
     {
@@ -160,6 +227,10 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
     }
 
     private static void AssertIsDenied(Reply reply) => Assert.Contains("from the grant on", Assert.IsType<Reply.Failed>(reply).Message);
+
+    private Task<string> CopyThenBlankAndGrantAsync(string name) => _owner.RunAsync(
+        $"create table {name}_t as select 5200 pay", $"revoke all on {name}_t from public", $"create table {name}_c as from {name}_t",
+        $"update {name}_t set pay = 0", $"grant select on {name}_t to analyst");
 
     private async Task<(ClusterSession Session, string Key)> AddUserAsync(string name)
     {

@@ -321,10 +321,10 @@ public sealed class TableCommitter(
 
         if (before is null) change = change with { Creator = await CreatorOfAsync(change, ct) };
         change = change with { Lineage = await new LineageRecorder(catalog).AfterAsync(dataset, before, change, ct) };
-        var review = await catalog.Access.BeginReviewAsync(change.Lineage is null ? [] : [dataset], ct);
+        var mayClose = change.Lineage?.OnlyRefreshes(TableLineage.Of(before?.Metadata)) == false;
+        var review = await catalog.Access.BeginReviewAsync(mayClose ? [dataset] : [], ct);
         if (!await _preconditions.HoldAsync(relations, dataset, before, change, ct)) return CommitResult.Conflict;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        change = CopyTime.Stamp(change, before, now);
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. change.FileActions(now)];
         if (change.Repairs && actions.Count == 0) return new CommitResult.Committed(before!);
         if (change.Audit is { } audit)

@@ -29,6 +29,9 @@ public sealed record DatasetSnapshot(
     /// <summary>The metadata in its log; null for a plain folder.</summary>
     internal DeltaMetadata? Metadata { get; init; }
 
+    /// <summary>For an earlier version, a time at which it was the latest; otherwise null.</summary>
+    internal DateTimeOffset? WasLatestAt { get; init; }
+
     /// <summary>Whether CREATE TABLE has declared its types.</summary>
     internal bool HasDeclaredTypes { get; init; }
 

@@ -19,7 +19,9 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
         if (await datasets.Log.FindTransactionAsync(ct) is { } transaction)
             added = [.. added, .. await CommittedSourcesAsync(transaction, added, ct)];
         var known = TableLineage.Of(before?.Metadata);
-        var after = change.EndsSources && before is not null ? known.WithOnly(added, before.Version + 1) : known.With(added, replacesAll);
+        if (before is not null) added = [.. added.Select(source => source.DatedIn(before.Metadata))];
+        var after = change.EndsSources && before is not null ? known.WithOnly(added, before.Version + 1)
+            : change.View is not null ? known.WithRefreshed(added, replacesAll) : known.With(added, replacesAll);
         if (after.Sources.SequenceEqual(known.Sources)) return null;
         return after.Sources.Count / PruneInterval == known.Sources.Count / PruneInterval ? after : await PruneAsync(after, ct);
     }

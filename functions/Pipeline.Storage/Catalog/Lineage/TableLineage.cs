@@ -43,7 +43,8 @@ internal sealed record TableLineage
     {
         if (table?.Configuration.GetValueOrDefault(Setting) is not { } json) return new TableLineage();
         return ForeignJson.TryParse<TableLineage>(json, s_json) is { Sources: not null } stored && stored.Sources.All(IsValid)
-            ? stored : new TableLineage { IsIncomplete = true };
+            ? stored with { Sources = [.. stored.Sources.Select(source => source.DatedIn(table))] }
+            : new TableLineage { IsIncomplete = true };
 
         static bool IsValid(DataSource? source) => source?.Name?.Split('/', 2) is [DatasetFolders.Container or "models", { Length: > 0 }];
     }
@@ -66,14 +67,28 @@ internal sealed record TableLineage
     public TableLineage With(IEnumerable<DataSource> added, bool replacesAll)
     {
         var all = Sources.Select(source => replacesAll ? source with { IsReplaced = true } : source).Concat(added).ToList();
-        var current = all.Where(source => source.EndedAt is null).GroupBy(KeyOf).Select(DataSource.Merge).ToList();
+        var ever = all.Where(source => source.EndedAt != 0).ToLookup(KeyOf);
+        var current = all.Where(source => source.EndedAt is null).GroupBy(KeyOf)
+            .Select(same => DataSource.Merge(same).After(ever[same.Key])).ToList();
         var byKey = current.ToLookup(KeyOf);
         var ended = all.Where(source => source.EndedAt is not null && !byKey[KeyOf(source)].Any(same => same.Covers(source)))
             .GroupBy(source => (KeyOf(source), source.Via is null)).Select(DataSource.Merge).ToList();
         return this with { Sources = [.. ended, .. current], Revision = Math.Max(Revision, ended.Max(source => source.EndedAt) ?? 0) };
-
-        static (string, string?) KeyOf(DataSource source) => (source.Name, source.Id);
     }
+
+    /// <summary>The lineage after the refresh of a view, which leaves no rows of earlier versions of these sources.</summary>
+    public TableLineage WithRefreshed(IReadOnlyList<DataSource> sources, bool replacesAll)
+    {
+        var read = sources.Where(source => source.EndedAt is null).Select(KeyOf).ToHashSet();
+        var outdated = Sources.Select(source => source.EndedAt is null && read.Contains(KeyOf(source))
+            ? source with { ReadAt = null, FirstReadAt = source.EarliestReadAt } : source);
+        return (this with { Sources = [.. outdated] }).With(sources, replacesAll);
+    }
+
+    /// <summary>Whether it differs from an earlier one only in sources that have been read again, which closes it to nobody.</summary>
+    public bool OnlyRefreshes(TableLineage earlier) => Sources.Count == earlier.Sources.Count && Sources.Zip(earlier.Sources).All(pair =>
+        pair.First.ReadAt >= pair.Second.ReadAt
+        && pair.First with { ReadAt = pair.Second.ReadAt, FirstReadAt = pair.Second.FirstReadAt } == pair.Second);
 
     /// <summary>The lineage of a version that has no other sources than these.</summary>
     public TableLineage WithOnly(IEnumerable<DataSource> sources, long version)
@@ -84,13 +99,18 @@ internal sealed record TableLineage
     }
 
     /// <summary>The lineage of rows that may be from any version.</summary>
-    public TableLineage OfAllVersions() =>
-        this with { Sources = [.. Sources.Select(source => source with { EndedAt = null, Revision = null })], Revision = 0 };
+    public TableLineage OfAllVersions() => this with
+    {
+        Sources = [.. Sources.Select(source => source with { EndedAt = null, Revision = null, ReadAt = source.EarliestReadAt })],
+        Revision = 0,
+    };
 
     public string ToJson() => JsonSerializer.Serialize(this, s_json);
 
     public DeltaMetadata RecordIn(DeltaMetadata table) =>
         table with { Configuration = new Dictionary<string, string?>(table.Configuration) { [Setting] = ToJson() } };
+
+    private static (string, string?) KeyOf(DataSource source) => (source.Name, source.Id);
 }
 
 /// <summary>The log that a table had before a rename or an UNDROP.</summary>

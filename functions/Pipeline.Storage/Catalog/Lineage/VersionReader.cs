@@ -46,7 +46,9 @@ internal sealed class VersionReader(DatasetCatalog datasets)
     public static DatasetSnapshot RowsOf(DeltaSnapshot past, DeltaSnapshot latest)
     {
         var rows = DatasetCatalog.SnapshotOf(past);
-        return past.Version < latest.Version && !TableLineage.IsVersioned(past.Metadata) ? WithAllSources(rows, latest) : rows;
+        if (past.Version >= latest.Version) return rows;
+        rows = rows with { WasLatestAt = past.CommittedAt };
+        return TableLineage.IsVersioned(past.Metadata) ? rows : WithAllSources(rows, latest);
     }
 
     private static DatasetSnapshot WithAllSources(DatasetSnapshot rows, DeltaSnapshot latest) =>
