@@ -45,6 +45,7 @@ internal sealed class JobNode
     /// <summary>Whether it is known to write nothing, or only to append.</summary>
     public bool KeepsAllRows()
     {
+        Nesting.EnsureStack();
         var appends = TextOf((Json["output"] as JsonObject)?["mode"]) == "append";
         if (Json["sink"] is not null || (Json["output"] is not null && !appends)) return false;
         if (Script is null) return Sql is null ? appends : Statement is null or InsertStatement { Conflict: null } && Export is null;
