@@ -76,7 +76,7 @@ internal sealed partial class StatementApp : IAsyncDisposable
     private static string List(IEnumerable<string>? names) => $"[{string.Join(", ", names ?? [])}]";
 
     // What depends on the clock or the machine.
-    [GeneratedRegex("""(?<="(createdAt|threads|cores|memoryPerTask)":)("[^"]*"|\d+)""")]
+    [GeneratedRegex("""(?<="(createdAt|readAt|threads|cores|memoryPerTask)":)("[^"]*"|\d+)""")]
     private static partial Regex Volatile();
 
     private async Task<JobRun> CompleteAsync(string id)
