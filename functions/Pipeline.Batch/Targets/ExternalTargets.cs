@@ -27,7 +27,7 @@ internal sealed class SinkTarget(DatabaseSink sink, JobTarget next) : JobTarget
 
     public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        await RecordExportAsync(publisher.Store, plan, $"{sink}", ct);
+        await RecordExportAsync(publisher.Store, plan, $"{sink}", replacesRows: false, ct);
         // A retry repeats the upsert harmlessly, while a dataset's commit ends the job.
         await publisher.Inputs.UpsertResultAsync(plan, sink, plan.ResultFiles(run), ct);
         return await next.CommitAsync(publisher, plan, run, ct);
@@ -61,7 +61,7 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
 
     public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        await RecordExportAsync(publisher.Store, plan, $"{export}", ct);
+        await RecordExportAsync(publisher.Store, plan, $"{export}", replacesRows: true, ct);
         var exports = new ConnectionExports(publisher.Datasets);
         var tables = DataUse.Datasets((plan.Sources ?? []).Where(source => source.Via is null).Select(source => source.Name)).ToList();
         // A file outlives its job, so nothing cached is good enough for it.

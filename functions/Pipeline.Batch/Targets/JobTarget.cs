@@ -57,9 +57,10 @@ internal abstract class JobTarget
     public virtual Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>Records the lineage of rows that leave the app. Call it first, so that none leave without a record.</summary>
-    protected static async Task RecordExportAsync(IObjectStore store, BatchPlan plan, string destination, CancellationToken ct)
+    protected static async Task RecordExportAsync(
+        IObjectStore store, BatchPlan plan, string destination, bool replacesRows, CancellationToken ct)
     {
-        if (plan.Sources is { Count: > 0 } sources) await new ExportRecord(destination, sources).WriteAsync(store, ct);
+        if (plan.Sources is { Count: > 0 } sources) await new ExportRecord(destination, sources).WriteAsync(store, replacesRows, ct);
     }
 
     private static JobTarget OfQuery(BatchOutputSpec? output, DatabaseSink? sink, BatchExport? export, bool isIncremental)

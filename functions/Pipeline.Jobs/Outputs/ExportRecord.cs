@@ -25,10 +25,18 @@ internal sealed record ExportRecord(string Destination, IReadOnlyList<DataSource
     }
 
     /// <summary>Stores it. Repeated exports of the same tables to one destination share a record.</summary>
-    public Task WriteAsync(IObjectStore store, CancellationToken ct)
+    /// <param name="store">The store.</param>
+    /// <param name="replacesRows">Whether no row of earlier exports stays there. Otherwise the sources count from their first read.</param>
+    /// <param name="ct">Cancels the work.</param>
+    public async Task WriteAsync(IObjectStore store, bool replacesRows, CancellationToken ct)
     {
-        var name = Fingerprint.Of([Destination, .. Sources.Select(source => source.Id ?? source.Name)]);
-        var json = JsonSerializer.SerializeToUtf8Bytes(this, StoredJson.Options);
-        return store.WriteAsync(JobFiles.Container, $"{Folder}/{name}.json", new MemoryStream(json), WriteCondition.None, ct);
+        var path = $"{Folder}/{Fingerprint.Of([Destination, .. Sources.Select(source => source.Id ?? source.Name)])}.json";
+        var earlier = replacesRows ? null : await store.FindJsonAsync<ExportRecord>(JobFiles.Container, path, StoredJson.Options, ct);
+        var record = earlier is not var (first, _) ? this : this with
+        {
+            Sources = [.. Sources.Zip(first.Sources, (own, then) => then.ReadAt < own.ReadAt ? own with { ReadAt = then.ReadAt } : own)],
+        };
+        var json = JsonSerializer.SerializeToUtf8Bytes(record, StoredJson.Options);
+        await store.WriteAsync(JobFiles.Container, path, new MemoryStream(json), WriteCondition.None, ct);
     }
 }
