@@ -25,11 +25,14 @@ public sealed class RowFilesTests : IDisposable
     }
 
     [Fact]
-    public async Task RowOfUnits_ThatMakesNumbersStrings_IsReported()
+    public async Task RowOfUnits_ThatMakesNumbersStrings_IsRejected_UnlessTheyAreDeclared()
     {
         _lake.Write("a.csv", "name,weight\n,kg\na,1.5\nb,2\n");
 
-        Assert.Contains("Line 2 causes weight to be read as text", await _lake.WarningsAsync("from 'lake:in'"), StringComparison.Ordinal);
+        var rejection = await _lake.Bed.RefusedAsync("from 'lake:in'");
+
+        Assert.Contains("Line 2 has text above the numbers or dates of weight", rejection, StringComparison.Ordinal);
+        Assert.Contains("kg", await _lake.SqlAsync("select weight from 'lake:in?types=weight=VARCHAR'"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -21,8 +21,17 @@ public sealed class TablePreviewsTests
     }
 
     [Theory]
-    [InlineData("name;weight;day\n;kg;\na;1,5;01.02.2026\nb;2,5;13.02.2026\n", "Line 2 causes weight to be read as text: it has 'kg'")]
-    [InlineData("Sales,,Costs,\nQ1,Q2,Q1,Q2\n1,2,3,4\n5,6,7,8\n", "Line 2 causes Sales, column2, Costs, … to be read as text: it has 'Q1'")]
+    [InlineData("name;weight;day\n;kg;\na;1,5;01.02.2026\nb;2,5;13.02.2026\n", "of weight. If it contains units")]
+    [InlineData("Sales,,Costs,\nQ1,Q2,Q1,Q2\n1,2,3,4\n5,6,7,8\n", "of Sales, column2, Costs, …")]
+    public async Task Read_RowOfUnitsOrMoreNames_IsRejected(string text, string columns)
+    {
+        var rejection = await Assert.ThrowsAnyAsync<Exception>(() => TablePreviews.ReadAsync(
+            "table.csv", new MemoryStream(Encoding.UTF8.GetBytes(text)), isPart: false, top: 9, TextOptions.None, default));
+
+        Assert.Contains($"Line 2 has text above the numbers or dates {columns}", rejection.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("name,price\na,$5\nb,$1.50\n", "Column 'price' is read as text because its numbers include '$'.")]
     [InlineData("name,size\na,5 kg\nb,7 kg\nc,\n", "Column 'size' is read as text because its numbers include 'kg'.")]
     [InlineData("name,n\na,5\nb,(7)\nc,8\n", "Column 'n' is read as text because '(7)' is not a number or date")]

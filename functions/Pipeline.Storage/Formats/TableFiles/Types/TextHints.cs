@@ -17,6 +17,7 @@ internal static partial class TextHints
     /// <param name="seen">What the cells of each column can be, by its position in the file.</param>
     /// <param name="hasHeader">Whether a line was taken for the header, so that the next one may belong to it.</param>
     /// <param name="report">The report.</param>
+    /// <exception cref="FormatException">The first row may belong to the header.</exception>
     public static void Report(
         ICellReader reader, IReadOnlyList<CellColumn> columns, IReadOnlyList<TextColumn> seen, bool hasHeader, ReadReport report)
     {
@@ -24,7 +25,7 @@ internal static partial class TextHints
             .Where(c => c.Form.Type is TextType.Text or TextType.Whole or TextType.Number).ToList();
         if (inferred.Count == 0) return;
         var rows = Sample(reader, seen.Count);
-        if (hasHeader && ReportRowBelowNames(inferred.FindAll(column => column.Form.Type == TextType.Text), rows, report)) return;
+        if (hasHeader) RejectRowBelowNames(inferred.FindAll(column => column.Form.Type == TextType.Text), rows);
         var hints = inferred.Select(column =>
         {
             var values = rows.Select(row => row[column.Index]).Where(value => !TextValues.IsNothing(value)).ToList();
@@ -47,17 +48,16 @@ internal static partial class TextHints
         return rows;
     }
 
-    // It may hold units, or more names.
-    private static bool ReportRowBelowNames(List<CellColumn> strings, List<SampleRow> rows, ReadReport report)
+    // It may hold units, or more names, and would count as a row.
+    private static void RejectRowBelowNames(List<CellColumn> strings, List<SampleRow> rows)
     {
-        if (rows.Count < 3 || rows[0].Cells.Any(TextValues.IsValue)) return false;
+        if (rows.Count < 3 || rows[0].Cells.Any(TextValues.IsValue)) return;
         var changed = strings.FindAll(column => rows[0][column.Index].Length > 0 && AreValues(rows.Skip(1).Select(r => r[column.Index])));
-        if (changed.Count == 0) return false;
+        if (changed.Count == 0) return;
         var names = string.Join(", ", changed.Take(3).Select(column => column.Name)) + (changed.Count > 3 ? ", …" : "");
-        var cause = $"Line {rows[0].Line} causes {names} to be read as text";
-        var advice = $"If it contains units, delete it. If it contains the column names, use --header {rows[0].Line}.";
-        report.Add($"{cause}. {advice}", $"{cause}: it has '{rows[0][changed[0].Index]}' above numbers or dates. {advice}");
-        return true;
+        throw new FormatException($"Line {rows[0].Line} has text above the numbers or dates of {names}. If it contains units, delete it. "
+            + $"If it contains the column names, use --header {rows[0].Line}. If it is an ordinary row, use --types "
+            + $"{string.Join(',', changed.Select(column => $"{column.Name}=VARCHAR"))}.");
 
         static bool AreValues(IEnumerable<string> cells) =>
             cells.Where(cell => cell.Length > 0).ToList() is { Count: > 1 } values && values.TrueForAll(TextValues.IsValue);
