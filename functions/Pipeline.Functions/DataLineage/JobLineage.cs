@@ -155,6 +155,8 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, IOb
         if (job.Status == JobStatus.Completed) graph.RanAt[id] = job.CreatedAt;
         graph[id] = job.Status switch
         {
+            // A REFRESH only waits for a live view, whose stream says how it stands now.
+            JobStatus.Failed when graph.IsLiveView(node) => node,
             // An import that fails leaves its table as it was, and the table's health has the files that it has rejected.
             JobStatus.Failed when job.Kind == Uploads.ImportJobKind.Name && node.State == LineageState.Fresh =>
                 node with { JobId = job.Id },

@@ -1,5 +1,6 @@
 using Pipeline.Commands;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.DataLineage;
@@ -56,6 +57,10 @@ internal sealed class LineageGraph
         }
     }
 
+    /// <summary>Whether a node is a view that a stream writes.</summary>
+    public bool IsLiveView(LineageNode node) =>
+        node.Kind == RelationKind.MaterializedView.Noun() && node.Inputs.Any(input => this[input].Kind == "stream");
+
     /// <summary>Removes all other nodes, and the edges from them.</summary>
     public void Retain(HashSet<string> ids)
     {
@@ -74,7 +79,7 @@ internal sealed class LineageGraph
         {
             var node = this[id];
             changedAt[id] = node.Kind == "view" ? node.Inputs.Max(changedAt.GetValueOrDefault) : node.UpdatedAt;
-            var cause = node.State != LineageState.Fresh ? null : node.Inputs.Select(input => this[input]).Select(input =>
+            var cause = node.State != LineageState.Fresh ? null : node.Inputs.SelectMany(WithOutdatedViews).Select(input =>
                 input.State is LineageState.Stale or LineageState.Failed ? $"{input.Name} is {input.State.ToString().ToLowerInvariant()}."
                 : input.State == LineageState.Missing && node.Kind.EndsWith("view", StringComparison.Ordinal) ? $"{input.Name} is missing."
                 : node is { Kind: "dataset" or "model", HasPeriods: false } && changedAt.GetValueOrDefault(input.Id) is { } changed
@@ -85,6 +90,12 @@ internal sealed class LineageGraph
 
         return new LineageView(ordered);
     }
+
+    // A stream that runs passes on what the views that it reads lack.
+    private IEnumerable<LineageNode> WithOutdatedViews(string id) => this[id] is { Kind: "stream" } stream
+        ? stream.Inputs.Select(input => this[input])
+            .Where(input => input.State is LineageState.Stale or LineageState.Failed && IsLiveView(input)).Prepend(stream)
+        : [this[id]];
 
     // Depth first, with a stack of its own, as a chain may be long.
     private List<string> InOrder()

@@ -36,6 +36,27 @@ public sealed class StreamDefaultTests : StreamingApp
     }
 
     [Fact]
+    public async Task View_AboveOneThatLacksAnEvent_IsNotFresh_UntilThatIsDiscarded()
+    {
+        await NoticesAsync("""
+            create source sales (amount int) with (hub = 'events');
+            create materialized view amounts as from sales;
+            create materialized view totals as select sum(amount) as total from amounts
+            """);
+        await SendAsync("""{"amount": 10}""", """{"amount": "ten"}""");
+
+        await RejectsAsync("'amounts': 1 event could not be read", "refresh materialized view totals");
+        Assert.Equal("Stale Stale", await StatesAsync());
+
+        await App.RunAsync("stream", "dead-letters", "amounts", "--discard");
+        await Poll.UntilAsync(StatesAsync, states => states == "Fresh Fresh");
+
+        async Task<string> StatesAsync() => string.Join(' ', JsonElement.Parse(await App.RunAsync("lineage", "-o", "json"))
+            .GetProperty("nodes").EnumerateArray().Where(node => $"{node.GetProperty("id")}" is "datasets/amounts" or "datasets/totals")
+            .Select(node => node.GetProperty("state")));
+    }
+
+    [Fact]
     public async Task Alert_OnTotals_HasNoWindow()
     {
         await NoticesAsync("""
