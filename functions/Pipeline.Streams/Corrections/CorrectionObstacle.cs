@@ -2,7 +2,7 @@ namespace Pipeline.Streams;
 
 /// <summary>Why a stream does not correct its result by itself, and what its operator can do.</summary>
 /// <param name="Reason">The reason, as a clause.</param>
-/// <param name="Repair">A sentence, in which {0} is the stream.</param>
+/// <param name="Repair">A sentence, in which {0} is the stream, and {1} says how to create it again.</param>
 internal sealed record CorrectionObstacle(string Reason, string Repair)
 {
     private const string Rewind = "'pipeline stream rewind {0} --to earliest'";
@@ -12,7 +12,7 @@ internal sealed record CorrectionObstacle(string Reason, string Repair)
         new("a sink cannot take rows back", $"Run {Rewind}, which sends all results again; or accept the loss with {Discard}.");
 
     public static CorrectionObstacle SinkKeepsRows { get; } = new("a sink with a key would keep the rows that they remove",
-        $"Create it again with a new table and that delay; or accept the loss with {Discard}.");
+        $"{{1}} with that delay; or accept the loss with {Discard}.");
 
     public static CorrectionObstacle StateIsBounded { get; } = new("the state may not hold all that a correction needs",
         $"Raise state.maxKeys, and run {Rewind}; or accept the loss with {Discard}.");
@@ -24,7 +24,7 @@ internal sealed record CorrectionObstacle(string Reason, string Repair)
         new("those results are from before its last change or rewind", $"Run {Rewind}; or accept the loss with {Discard}.");
 
     public static CorrectionObstacle ReferenceChanged { get; } = new("a sink with a key has rows from an earlier version of a table",
-        $"Create it again with a new table and that delay; or accept the loss with {Discard}.");
+        $"{{1}} with that delay; or accept the loss with {Discard}.");
 
     public static CorrectionObstacle SubjectErased { get; } = new("a correction would read events from before an erasure",
         $"Run {Rewind}, and erase again; or accept the loss with {Discard}.");

@@ -12,7 +12,7 @@ namespace Pipeline.Streams;
 internal sealed record ShuffledRows(long Rows, long Kept, long Batches, long Earliest, bool HasLate, BehindHorizon Behind);
 
 /// <summary>Rows or events that have come through a shuffle after some of their results were final.</summary>
-/// <param name="Count">How many they are.</param>
+/// <param name="Count">How many they are, without those that their sender has found late.</param>
 /// <param name="Earliest">The earliest of their times.</param>
 /// <param name="LeftOut">How many of them count in no result at all.</param>
 internal readonly record struct BehindHorizon(long Count, long Earliest, long LeftOut);
@@ -24,6 +24,9 @@ internal sealed class ShuffleReader : IDisposable
     public const string Offset = SplitNames.Prefix + "offset";
 
     private const string Table = SplitNames.Prefix + "partials";
+
+    // Whether the sender has found the row's events late already.
+    private const string IsKnownLate = SplitNames.Prefix + "known_late";
 
     private readonly DuckDbSession _session;
     private readonly WindowSql _sql;
@@ -37,7 +40,7 @@ internal sealed class ShuffleReader : IDisposable
         _session = session;
         _sql = sql;
         _columns = [.. plan.StateColumns, new(WindowSql.Horizon, "BIGINT")];
-        session.Execute($"CREATE TABLE {Table} AS {SqlText.EmptySelect(_columns)}");
+        session.Execute($"CREATE TABLE {Table} AS {SqlText.EmptySelect([.. _columns, new(IsKnownLate, "BOOLEAN")])}");
         // Only all rows of a session tell when it ends.
         var isOpen = window.Kind == StreamWindowKind.Session ? "true" : $"{sql.LastCompleteAt} > {StatementValues.Fifth}";
         // A file has a group's states of several batches, in their order. As one batch they would tie, and last() would take the first.
@@ -45,7 +48,7 @@ internal sealed class ShuffleReader : IDisposable
         var offset = plan.IsOrdered ? $"row_number() OVER (PARTITION BY {group} ORDER BY rowid) - 1" : "CAST(0 AS BIGINT)";
         var rows = $"(SELECT *, {offset} AS {Offset} FROM {Table})";
         var earliest = $"coalesce(min(greatest({sql.FirstCompleteAt}, {WindowSql.Horizon} + 1)), {SqlText.Number(long.MaxValue)})";
-        var isBehind = $"{sql.FirstCompleteAt} <= {StatementValues.Fifth}";
+        var isBehind = $"{sql.FirstCompleteAt} <= {StatementValues.Fifth} AND NOT {IsKnownLate}";
         _measure = session.Prepare($"SELECT count(*), count(*) FILTER ({isOpen}), coalesce(max({Offset}), 0) + 1, "
             + $"CAST({earliest} AS BIGINT), coalesce(max({WindowSql.Horizon}), {WindowSql.NoHorizon}), "
             + $"count(*) FILTER ({isBehind}), coalesce(min({plan.Pane}) FILTER ({isBehind}), 0)::BIGINT FROM {rows}");
@@ -63,8 +66,8 @@ internal sealed class ShuffleReader : IDisposable
             + $"ELSE {WindowSql.Horizon} END";
         try
         {
-            _session.Execute($"INSERT INTO {Table} SELECT * REPLACE (CAST({behind} AS BIGINT) AS {WindowSql.Horizon}) "
-                + $"FROM ({WindowState.Read([file], _columns)})");
+            _session.Execute($"INSERT INTO {Table} SELECT * REPLACE (CAST({behind} AS BIGINT) AS {WindowSql.Horizon}), "
+                + $"{WindowSql.Horizon} > {WindowSql.NoHorizon} FROM ({WindowState.Read([file], _columns)})");
             ReadOnlySpan<long> values = [.. appendValues, horizon];
             var counts = _measure.Read(CancellationToken.None, values)[0];
             _append.Run(CancellationToken.None, values);

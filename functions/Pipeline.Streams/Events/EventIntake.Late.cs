@@ -32,6 +32,15 @@ internal sealed partial class EventIntake
     /// <inheritdoc cref="PartitionState.Reread"/>
     public Reread? Reread { get; private set; }
 
+    /// <summary>Notes a row that a view has gained or lost as late, if results for its time were emitted up to a watermark.</summary>
+    public void MissIfEmitted(ReadOnlyMemory<byte> json, long emitted)
+    {
+        var row = new StreamEvent(json, LastSequence, LastEnqueued ?? 0, null);
+        var isRead = Read(row, out var time) is null;
+        Batch.Discard();
+        if (isRead && (_window?.FirstCompleteAt(time) ?? time + 1) <= emitted) Miss(row, time);
+    }
+
     private long Horizon =>
         _window is not null && Watermark is { } watermark ? _window.ClosingAt(Math.Max(watermark - _allowed, _horizon)) : long.MinValue;
 

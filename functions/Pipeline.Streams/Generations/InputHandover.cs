@@ -2,7 +2,7 @@ namespace Pipeline.Streams;
 
 /// <summary>
 /// Tells the input partitions of a new generation what the last one knew of their logs: how far they were read, how far their events are
-/// out of order, where the events of a time are, and which late events the results still lack.
+/// out of order, where the events of a time are, which were discarded, and which late events the results still lack.
 /// </summary>
 internal sealed class InputHandover(StreamChanges changes, Quarantine quarantine, WorkerServices services)
 {
@@ -11,11 +11,14 @@ internal sealed class InputHandover(StreamChanges changes, Quarantine quarantine
     public async Task<StreamDefinition> SeedAsync(ActiveStream old, ActiveStream next, CancellationToken ct)
     {
         var states = await changes.LoadAsync(old.Definition, ct);
-        var isCorrection = next.Definition.Corrects is not null;
-        var letters = next.Definition.SpecVersion == old.Definition.SpecVersion ? [] : await quarantine.FilesAsync(old.Name, ct);
+        var (isCorrection, isSameSpec) = (next.Definition.Corrects is not null, next.Definition.SpecVersion == old.Definition.SpecVersion);
+        var hasLateness = old.Compiled.HasLateness || next.Compiled.HasLateness;
+        var letters = isSameSpec || !hasLateness ? [] : await quarantine.FilesAsync(old.Name, ct);
         foreach (var (place, state) in states.Where(one => one.Key.Stage == StreamStage.Input && ReadsSameLog(old, next, one.Key)))
         {
-            if (Math.Max(state.LastSequence, state.Reread?.Last ?? -1) is not (>= 0 and var last)) continue;
+            // Another spec may fail on other events.
+            var (last, discardedTo) = (Math.Max(state.LastSequence, state.Reread?.Last ?? -1), isSameSpec ? state.DiscardedTo : null);
+            if (discardedTo is null && (last < 0 || !hasLateness)) continue;
             // The new spec may read a dead letter, and the shuffle may yet have found an event late.
             var counted = letters.Where(file => file.Partition == place.Partition && file.Unreadable > 0)
                 .Select(file => file.FirstSequence - 1).Append(state.Reread?.Counted ?? last)
@@ -23,11 +26,11 @@ internal sealed class InputHandover(StreamChanges changes, Quarantine quarantine
             var marks = await MarksAsync(old, next, place.Partition, state, ct);
             await UpdateAsync(next.Place(StreamStage.Input, place.Partition), first => first with
             {
-                Reread = new Reread(last, counted, isCorrection),
+                Reread = hasLateness ? new Reread(last, counted, isCorrection) : null,
                 Disorder = state.Disorder,
                 Marks = marks,
                 Counters = isCorrection ? state.Counters : first.Counters,
-                DiscardedTo = isCorrection ? state.DiscardedTo : null,
+                DiscardedTo = discardedTo,
                 DiscardedLost = isCorrection ? state.DiscardedLost : 0,
             }, ct);
         }
@@ -54,7 +57,8 @@ internal sealed class InputHandover(StreamChanges changes, Quarantine quarantine
     {
         var (before, after) = (old.Query.Window, next.Query.Window);
         var isSameQuery = next.Definition.SpecVersion == old.Definition.SpecVersion;
-        if (!next.Definition.IsReplay || old.Query.IsTotal || next.Query.IsTotal || next.Compiled.AppendOnlySinks.Count > 0
+        if (!next.Definition.IsReplay || old.Query.IsTotal || next.Query.IsTotal
+            || (!isSameQuery && next.Compiled.AppendOnlySinks.Count > 0)
             || (before is null || after is null ? next.Definition.Corrects is null : !isSameQuery && !HasSameTimes(old, next)))
             return null;
         var emitted = states.Where(one => one.Key.Stage == old.LastStage).Select(one => one.Value.Position.Watermark)

@@ -19,8 +19,6 @@ internal sealed record SinkHistory(bool HasRows, IReadOnlyDictionary<int, long> 
 /// </summary>
 internal sealed class StaleRowGuard(StreamChanges changes, ReferenceTables references, IPartitionLog log)
 {
-    private const string Advice = "Write to a new table or topic; or set \"keepStaleRows\": true, and delete stale rows yourself.";
-
     /// <summary>The keyed sink of a stream that has the same target as another; null if there is none.</summary>
     public static IStreamSink? FindSame(CompiledStream stream, IStreamSink sink) =>
         stream.Sinks.FirstOrDefault(own => own.Key is not null && TargetOf(own) == TargetOf(sink));
@@ -46,7 +44,11 @@ internal sealed class StaleRowGuard(StreamChanges changes, ReferenceTables refer
                 if (!HasSameKeys(old, former, next, changed, sink))
                 {
                     if (history.HasRows && !changed.Spec.Rules.KeepsStaleRows && ReplacesEmitted(old, next, changed, emitted))
-                        throw new SpecException($"/sinks/{index}", $"This sink has rows that the new query may not replace. {Advice}");
+                    {
+                        throw new SpecException(
+                            $"/sinks/{index}", $"This sink has rows that the new query may not replace. {AdviceFor(changed, index)}");
+                    }
+
                     history = history with
                     {
                         OutdatedUpTo = history.HasRows ? await EndsAsync(old.Definition, next, ct) : history.OutdatedUpTo,
@@ -74,6 +76,11 @@ internal sealed class StaleRowGuard(StreamChanges changes, ReferenceTables refer
         await CheckReplayAsync(next, old.Compiled, "/to", ct);
         return next;
     }
+
+    // Only its stream can delete the rows of a live view.
+    private static string AdviceFor(CompiledStream stream, int sink) => sink == 0 && stream.View is { } view
+        ? $"Run DROP MATERIALIZED VIEW {view}, and create it again."
+        : "Write to a new table or topic; or set \"keepStaleRows\": true, and delete stale rows yourself.";
 
     private static string TargetOf(IStreamSink sink) =>
         sink is AlertSink alert ? $"alert/{alert.Name}" : sink.Dataset ?? sink.LeavesBy ?? "";
@@ -118,7 +125,8 @@ internal sealed class StaleRowGuard(StreamChanges changes, ReferenceTables refer
             if (cause is not null)
             {
                 throw new SpecException(pointer,
-                    $"Sink {index} has rows from an earlier version of {cause}, which reading the log again may not replace. {Advice}");
+                    $"Sink {index} has rows from an earlier version of {cause}, which reading the log again may not replace. "
+                    + AdviceFor(compiled, index));
             }
         }
     }

@@ -81,10 +81,9 @@ internal sealed class StreamGenerations(
             DataFlow.Enter(old.Compiled.Use(old.Name));
             next = await SeedAsync(old, next, retained, cancellationToken);
         }
-        var hasLateness = old.Compiled.HasLateness || compiled.HasLateness;
-        if (hasLateness) next = await inputs.SeedAsync(old, new ActiveStream(next, "", planned), cancellationToken);
+        next = await inputs.SeedAsync(old, new ActiveStream(next, "", planned), cancellationToken);
         await WriteAsync(old, next, etag, cancellationToken);
-        if (hasLateness) await inputs.ForgetIncludedAsync(next, cancellationToken);
+        if (old.Compiled.HasLateness) await inputs.ForgetIncludedAsync(next, cancellationToken);
         return next;
     }
 

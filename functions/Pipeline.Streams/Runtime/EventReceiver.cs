@@ -42,7 +42,7 @@ internal sealed class EventReceiver(ActiveStream stream, int source)
             tombstone?.MarkTombstone();
             var window = stream.Query.HasHistory ? null : stream.Query.Window;
             var isBehind = window is null ? time + stream.Query.Reach(source) < horizon : window.FirstCompleteAt(time) <= horizon;
-            if (isBehind) (behind, earliest) = (behind + 1, Math.Min(earliest, time));
+            if (isBehind && own == long.MinValue) (behind, earliest) = (behind + 1, Math.Min(earliest, time));
             if (isBehind && (window is null || (window.Kind != StreamWindowKind.Session && window.LastCompleteAt(time) <= horizon)))
             {
                 late++;

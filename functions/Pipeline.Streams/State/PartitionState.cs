@@ -44,7 +44,7 @@ internal sealed record PartitionState
     /// <summary>What earlier generations have read; null once the partition is beyond that.</summary>
     public Reread? Reread { get; init; }
 
-    /// <summary>The event up to which dead letters were discarded, so that a correction does not store them again; null for none.</summary>
+    /// <summary>The event up to which dead letters were discarded, so that a replay does not store them again; null for none.</summary>
     public long? DiscardedTo { get; init; }
 
     /// <summary>How many of the events that the hub has lost were discarded.</summary>

@@ -115,7 +115,7 @@ internal sealed class StreamStatements(
                 + $"See 'pipeline stream {stream}'.");
         }
 
-        return missing.Count > 0 ? throw new StorageException(string.Join(' ', missing.Concat(behind))) : behind;
+        return missing.Count > 0 ? throw new StorageException(string.Join('\n', missing.Concat(behind))) : behind;
     }
 
     /// <summary>Emits the open windows of a stream. If its query was cut into steps, the steps hold windows too, and come first.</summary>

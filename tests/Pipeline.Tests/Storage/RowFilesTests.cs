@@ -29,7 +29,7 @@ public sealed class RowFilesTests : IDisposable
     {
         _lake.Write("a.csv", "name,weight\n,kg\na,1.5\nb,2\n");
 
-        var rejection = await _lake.Bed.RefusedAsync("from 'lake:in'");
+        var rejection = $"{(await _lake.Bed.Activities.PlanBatch(await _lake.Bed.SubmitAsync("from 'lake:in'"), default)).Error}";
 
         Assert.Contains("Line 2 has text above the numbers or dates of weight", rejection, StringComparison.Ordinal);
         Assert.Contains("kg", await _lake.SqlAsync("select weight from 'lake:in?types=weight=VARCHAR'"), StringComparison.Ordinal);

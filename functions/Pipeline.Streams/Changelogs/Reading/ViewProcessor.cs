@@ -1,3 +1,4 @@
+using System.Text;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -43,6 +44,9 @@ internal sealed class ViewProcessor : IPartitionProcessor
     private WriterProgress? Progress => Read is null ? null : Read with { Time = _time.Combined };
 
     private bool HasWatermark => _session.Spec.Rules.HasViewWatermark;
+
+    // Whether the watermark tells which results were emitted. Otherwise rows are emitted as they arrive.
+    private bool EmitsByWatermark => _session.Stream.Query is not ({ Plan: RowPlan } or { IsWindowed: false, History.Waits: false });
 
     private bool IsStepDue => _session.Totals.IsDue
         && !(_steppedAt is { } at && _services.Time.GetElapsedTime(at) < _session.Stream.Spec.Latency);
@@ -236,18 +240,39 @@ internal sealed class ViewProcessor : IPartitionProcessor
         }
 
         if (added is null) return;
+        if (EmitsByWatermark && stream.Spec.Late.Corrects) await NoteWithheldAsync(moves, delivered!, ct);
         // What the last generation has emitted goes only to the sinks that replace it.
         await _emitter.EmitUpToAsync(delivered!.Watermark, ct);
         _session.Withhold(stream.Compiled.AppendOnlySinks);
         foreach (var (reader, rows) in undelivered) await reader.ApplyAsync(rows, lateAtSource: long.MaxValue, ct);
     }
 
+    // The rows that have changed results which the last generation had emitted are late for the sinks that cannot replace those.
+    private static async Task NoteWithheldAsync(List<Move> moves, DeliveredRows delivered, CancellationToken ct)
+    {
+        try
+        {
+            foreach (var (reader, head, target, _, _) in moves)
+            {
+                var since = delivered.Views?.GetValueOrDefault(reader.Source)?.Position ?? ViewPosition.At(delivered.Version);
+                if (since.Version > target.Version) continue;
+                await foreach (var rows in reader.ReadAsync(head, since, target, skipsErasures: true, ct))
+                {
+                    foreach (var row in rows) reader.Intake.MissIfEmitted(Encoding.UTF8.GetBytes(row.Json), delivered.Watermark);
+                }
+            }
+        }
+        catch (UntrackedRowsException)
+        {
+            // The changes are no longer known, as after a day's pause.
+        }
+    }
+
     // For each view, the rows whose results the last generation cannot have emitted, with their counts. Null if those are unknown.
     private async Task<List<Dictionary<string, int>>?> FindAddedAsync(List<Move> moves, DeliveredRows delivered, CancellationToken ct)
     {
         var added = moves.ConvertAll(_ => new Dictionary<string, int>(StringComparer.Ordinal));
-        // The watermark tells which results were emitted, unless rows are emitted as they arrive.
-        if (_session.Stream.Query is not ({ Plan: RowPlan } or { IsWindowed: false, History.Waits: false })) return added;
+        if (EmitsByWatermark) return added;
         try
         {
             foreach (var (index, (reader, head, target, _, _)) in moves.Index())

@@ -58,7 +58,7 @@ public sealed class CorrectionTests : IAsyncLifetime
         var late = _sales.Sell(20);
 
         Assert.Equal("'v': The result lacks 1 late event, of 2026-01-05 00:00:20Z or later, because the hub no longer has the other events "
-            + "of those results. A watermark.delay of 50s would have waited for them. Accept the loss with "
+            + "of those results. A watermark.delay of 50s waits for such events. Accept the loss with "
             + "'pipeline stream dead-letters v --discard'.", await _sales.FlushAsync());
         Assert.Equal("late-events", Assert.Single((await _sales.Live.Host.StateAsync("v")).Alarms).Kind);
         Assert.Equal(late, Assert.Single((await _sales.Live.Host.Quarantine.LatestAsync("v", 10, default)).Events).Body);
@@ -98,7 +98,42 @@ public sealed class CorrectionTests : IAsyncLifetime
         await _sales.DefineViewAsync("v", $"{SalesBed.Minutes} having count(*) = 1", """{ "key": ["k", "window_start"] }""");
         _sales.SellAt(10, 70, 20);
 
-        Assert.Contains("a sink with a key would keep the rows", await _sales.FlushAsync(), StringComparison.Ordinal);
+        Assert.Matches("a sink with a key would keep the rows.* of 50s .* DROP MATERIALIZED VIEW v,", await _sales.FlushAsync());
+    }
+
+    [Fact]
+    public async Task LateEvent_ThatAnAlertAboveItsViewHasMissed_IsReportedThere_UntilARewind()
+    {
+        await _sales.DefineViewAsync("minutes", SalesBed.Minutes);
+        await _sales.DefineViewAsync(
+            "v", "select k, window_start, window_end, sum(n)::bigint as n from minutes group by k, tumble(window_start, '5 minutes')");
+        await _sales.Live.DefineAlertAsync("v", "n > 1");
+        await RunAsync(10, 310, 370);
+        _sales.Sell(320);
+        Assert.Null(await _sales.FlushAsync());
+
+        _sales.Sell(20);
+
+        Assert.Matches("^'v': The result lacks .* a sink cannot take rows back.* rewind v --to earliest", await _sales.FlushAsync());
+        await _sales.Live.Host.RewindAsync("v", "\"earliest\"");
+        Assert.Null(await _sales.FlushAsync());
+        Assert.Equal("a 0 300 2", await _sales.WindowsAsync());
+    }
+
+    [Fact]
+    public async Task LateEvent_OfASessionWithAnAlert_CountsOnce_AndTheRewindEmitsAllThatWasEmitted()
+    {
+        await _sales.DefineViewAsync("v", SalesBed.Minutes.Replace("tumble", "session", StringComparison.Ordinal));
+        await _sales.Live.DefineAlertAsync("v", "n > 1");
+        await RunAsync(10, 200);
+        _sales.Sell(20);
+        await _sales.Live.Host.Runtime.FlushAsync("v", default);
+        Assert.Contains("lacks 1 late event,", await _sales.FlushAsync(), StringComparison.Ordinal);
+
+        await _sales.Live.Host.RewindAsync("v", "\"earliest\"");
+
+        Assert.Null(await _sales.FlushAsync());
+        Assert.Equal("a 10 80 2, a 200 260 1", await _sales.WindowsAsync());
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class UnreadableEventTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _sales.DisposeAsync();
 
     [Fact]
-    public async Task Flush_FailsFromTheFirstOne_UntilItIsDiscarded_AlsoAfterACorrection()
+    public async Task Flush_FailsFromTheFirstOne_UntilItIsDiscarded_AlsoAfterACorrectionOrARewind()
     {
         await _sales.DefineViewAsync("v", SalesBed.Minutes);
         _sales.Sell(10);
@@ -31,6 +31,8 @@ public sealed class UnreadableEventTests : IAsyncLifetime
         _sales.Sell(30);
         Assert.Null(await _sales.FlushAsync());
         Assert.Equal("a 0 60 2", await _sales.WindowsAsync());
+        await _sales.Live.Host.RewindAsync("v", "\"earliest\"");
+        Assert.Null(await _sales.FlushAsync());
     }
 
     [Fact]
