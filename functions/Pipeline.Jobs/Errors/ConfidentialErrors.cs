@@ -54,9 +54,19 @@ internal static partial class ConfidentialErrors
     }
 
     // A failed cast quotes its value, and a broken constraint its row. A store that cannot be reached knows neither.
-    private static async Task<bool> MayQuoteRealValuesAsync(IObjectStore store, string jobId, Exception exception) =>
-        exception is not StorageException { MayHeal: true }
-        && await JobDataAccess.IsPrivateAsync(store, jobId, CancellationToken.None);
+    private static async Task<bool> MayQuoteRealValuesAsync(IObjectStore store, string jobId, Exception exception)
+    {
+        try
+        {
+            return exception is not StorageException { MayHeal: true }
+                && await JobDataAccess.IsPrivateAsync(store, jobId, CancellationToken.None);
+        }
+        catch (StorageException e) when (e.Code == ErrorCodes.Forbidden)
+        {
+            // A runner may not read the marker. It writes no table, so it pseudonymises nothing.
+            return false;
+        }
+    }
 
     /// <summary>A job with its error as the store has it.</summary>
     public static async Task<JobView> ShowAsync(IObjectStore store, JobView job, CancellationToken cancellationToken)
