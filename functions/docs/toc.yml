@@ -72,6 +72,8 @@
       href: guides/kafka.md
     - name: Send a file as events
       href: guides/send-events.md
+    - name: Handle late events
+      href: guides/late-events.md
     - name: Change and troubleshoot a stream
       href: guides/manage-streams.md
   - name: Train models

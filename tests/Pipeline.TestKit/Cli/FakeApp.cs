@@ -54,7 +54,7 @@ internal sealed class FakeApp : IAsyncDisposable
         using var reader = new StreamReader(http.Request.Body, System.Text.Encoding.Latin1);
         // Upload ids and folders are random, so the terms of an upload are left out of the line.
         var raw = http.Features.Get<IHttpRequestFeature>()!.RawTarget;
-        var target = Regex.Replace(raw, "(?<=[?&])(upload|folder|overwriteRows|copy)=[0-9a-f]+&?", "").TrimEnd('?', '&');
+        var target = Regex.Replace(raw, "(?<=[?&])(upload|folder|overwriteRows|exactPaths|copy)=[0-9a-f]+&?", "").TrimEnd('?', '&');
         var request = new Request(
             $"{http.Request.Method} {target}",
             await reader.ReadToEndAsync(),

@@ -53,8 +53,9 @@ public sealed class StreamSampleTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Tier", "Long")]
     [InlineData("trading", "desk.sql", "desk-events.sql", "desk", 12)]
-    [LongData("traffic", "traffic.sql", "readings.sql", "readings", 24)]
+    [InlineData("traffic", "traffic.sql", "readings.sql", "readings", 24)]
     public async Task State_AfterTenTimesTheEvents_IsNoLarger(string sample, string script, string generator, string hub, int hours)
     {
         await _app.RunAsync(Repository.Read($"samples/{sample}/{script}").TrimEnd().TrimEnd(';').Split(';'));

@@ -70,8 +70,11 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
         await _app.RunAsync("flush");
 
         SendToBoth(80, 130, 190);
-        await _app.RunAsync("flush");
+        var flush = await new ClusterSession(_app.Cluster).TryAsync("flush");
 
+        // Only the alert of a filter gets the corrected row.
+        if (query == "from bars") Assert.IsType<Reply.Done>(flush);
+        else Assert.Contains("'upper': The result lacks 2 late events", $"{flush}", StringComparison.Ordinal);
         Assert.Equal("2 2 4", await _app.RunAsync("select n from bars"));
         Assert.Equal(await _app.RunAsync(query), await _app.RunAsync("from upper"));
         Assert.Equal(alerts, (await _app.Cluster.AnyHost().Get<AlertStore>().LatestAsync("upper", 100, default)).Count);

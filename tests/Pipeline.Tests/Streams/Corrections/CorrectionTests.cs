@@ -29,6 +29,7 @@ public sealed class CorrectionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task LateEvent_OfALongStream_NeedsOnlyTheEventsSinceItsWindow()
     {
         await _sales.DefineViewAsync("v", SalesBed.Minutes, """{ "watermark": { "idle": "10s" } }""");

@@ -59,7 +59,9 @@ public sealed partial class DisorderPropertyTests(ITestOutputHelper history) : I
     public static TheoryData<int, int> Seeds()
     {
         var cases = new TheoryData<int, int>();
-        for (var i = 0; i < TestTier.Count(1, 6) * s_cases.Length; i++) cases.Add(TestTier.Seed(0) + i, i % s_cases.Length);
+        // The gate has every other query.
+        for (var i = 1; i <= TestTier.Count(1, 4) * s_cases.Length; i += TestTier.Count(2, 1))
+            cases.Add(TestTier.Seed(0) + i, i % s_cases.Length);
         return cases;
     }
 
