@@ -108,12 +108,7 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime
         string report;
         try
         {
-            report = await LoadAsync(table, file, name, way, isDeclared, options);
-        }
-        catch (PipelineException e) when (!isDeclared && e.Message.Contains(DecimalOption(way), StringComparison.Ordinal))
-        {
-            _refusals++;
-            report = await LoadAsync(table, file, name, way, isDeclared, new TextOptions(DecimalMark.Point));
+            report = await LoadAsAdvisedAsync(table, file, name, way, isDeclared, options);
         }
         catch (PipelineException e)
         {
@@ -134,6 +129,30 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     // A refusal must spell the option as this way in takes it.
+    // A refusal names the option that loads the file. A last row without a key may repeat a number as large as the sum of all others.
+    private async Task<string> LoadAsAdvisedAsync(
+        AwkwardTable table, string file, string name, WayIn way, bool isDeclared, TextOptions options)
+    {
+        while (true)
+        {
+            try
+            {
+                return await LoadAsync(table, file, name, way, isDeclared, options);
+            }
+            catch (PipelineException e) when (options.Decimal is null && e.Message.Contains(DecimalOption(way), StringComparison.Ordinal))
+            {
+                options = options with { Decimal = DecimalMark.Point };
+            }
+            catch (PipelineException e) when (!options.Keep.HasFlag(KeepOptions.Totals)
+                && e.Message.Contains("Its last row has no date or key", StringComparison.Ordinal))
+            {
+                options = options with { Keep = options.Keep | KeepOptions.Totals };
+            }
+
+            _refusals++;
+        }
+    }
+
     private static string DecimalOption(WayIn way) => way == WayIn.InPlace ? "?decimal=point" : "--decimal point";
 
     // An export to CSV has added apostrophes, which the reader is to remove.
@@ -162,8 +181,12 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime
     {
         var source = $"lake:{Path.GetFileName(file)}";
         var types = string.Join(',', table.Columns.Select(column => $"{column.Name}={column.Type}"));
-        if (file.EndsWith(".csv", StringComparison.Ordinal) && options.Decimal is not null)
-            source += isDeclared ? $"?decimal=point&keep={options.Keep}&types={types}" : "?decimal=point";
+        string?[] given =
+        [
+            options.Decimal is null ? null : "decimal=point", options.Keep == default ? null : $"keep={options.Keep}".Replace(" ", ""),
+            isDeclared ? $"types={types}" : null,
+        ];
+        if (file.EndsWith(".csv", StringComparison.Ordinal)) source = $"{source}?{string.Join('&', given.OfType<string>())}".TrimEnd('?');
         var names = string.Join(", ", table.Columns.Select(column => $"\"{column.Name}\""));
         var query = isDeclared ? $"INSERT INTO {name} SELECT id, {names} FROM source" : $"CREATE TABLE {name} AS FROM source";
         var spec = JsonSerializer.SerializeToUtf8Bytes(new { kind = "batch", name, tables = new { source }, query });
@@ -188,6 +211,7 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime
             "query", $"CREATE TABLE {name} AS FROM '{Path.GetFileName(file)}'", "--url", _app.Http.BaseAddress!.AbsoluteUri,
             "--key", _app.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single(),
             .. options.Decimal is null ? [] : (string[])["--decimal", "point"],
+            .. options.Keep.HasFlag(KeepOptions.Totals) ? (string[])["--keep", "totals"] : [],
         ];
         var outcome = await PipelineCommand.RunAsync(_folder.Path, arguments);
         return outcome.ExitCode == 0 ? outcome.Error : throw new PipelineException(outcome.Error);
