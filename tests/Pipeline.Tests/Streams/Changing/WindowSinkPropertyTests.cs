@@ -44,7 +44,8 @@ public sealed class WindowSinkPropertyTests(TestDatabase database) : IClassFixtu
         var host = Host();
         await host.PutAsync("s", $$"""
             { "hub": "trades", {{StreamBed.Columns}}, "from": "earliest", "query": {{JsonSerializer.Serialize(query)}},
-              "late": { "allowed": "90s" }, {{(isKeyed ? "" : "\"emptyWindows\": true,")}} {{(seed % 2 == 0 ? "" : $"{StreamBed.Local},")}}
+              "late": { "allowed": "90s", "then": "drop" },
+              {{(isKeyed ? "" : "\"emptyWindows\": true,")}} {{(seed % 2 == 0 ? "" : $"{StreamBed.Local},")}}
               "sinks": [{ "dataset": "whole" }, { "dataset": "keyed", "key": {{Key}} }, { "postgres": "db", "table": "{{table}}" },
                 { "kafka": "test", "topic": "results", "primaryKey": {{Key}} }] }
             """);
