@@ -191,7 +191,9 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         {
             if (UsesOwnersRights(node) && !await MayOwnerReadAsync(node)) return node;
             if (ReferenceEquals(node, root)) continue;
-            var succession = node.Succession ?? await FindCopiedVersionAsync(node, nodes) ?? (node.TableId is null ? null : earliest);
+            // A grant that covers a version also covers what that has got back from copies of the same table.
+            var copied = node.TableId is not null && node.TableId == root.TableId ? null : await FindCopiedVersionAsync(node, nodes);
+            var succession = node.Succession ?? copied ?? (node.TableId is null ? null : earliest);
             var asRead = node with { Succession = succession };
             if (PrivilegeOn(asRead) > Privilege.None) continue;
             if ((await WalkAsync(Unopened(root), Unopened)).Exists(reached => ReferenceEquals(reached, node))) return asRead;
