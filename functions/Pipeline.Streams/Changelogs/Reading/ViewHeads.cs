@@ -23,6 +23,9 @@ internal sealed record ViewHead(DeltaSnapshot Table, ActiveStream? Stream, IRead
 internal sealed record WriterHead(StreamPlace Place, IReadOnlyList<ChangelogEntry> Tail, long Written, long InTable)
 {
     public long Commit => Tail[^1].Commit;
+
+    /// <summary>Whether the writer has removed the rows of earlier generations from the table, ahead of its first commit.</summary>
+    public bool HasReset { get; init; }
 }
 
 /// <summary>Reads how far live views have come. Checkpoints that have not changed are not downloaded again.</summary>
@@ -39,18 +42,21 @@ internal sealed class ViewHeads(StreamCatalog catalog, StateStore states, IParti
         var (stream, checkpoints) = await LoadAsync(view, ct);
         if (await tables.FindAsync(view, ct) is not { } table) return null;
         if (stream is null) return new ViewHead(table, null, []);
-        var hasEnded = checkpoints.Any(one => one.Value.HasEnded || WrittenBy(one.Key with { Generation = one.Key.Generation + 1 }) > 0);
+        var hasEnded = checkpoints.Any(one => one.Value.HasEnded || WrittenBy(one.Key with { Generation = one.Key.Generation + 1 }) >= 0);
         if (hasEnded) catalog.Invalidate();
         return new ViewHead(table, stream, hasEnded ? [] : [.. checkpoints.Select(one => HeadOf(one.Key, one.Value))]);
 
-        long WrittenBy(StreamPlace writer) =>
-            table.Transactions.GetValueOrDefault(DatasetSink.IdOf(writer.Origin(0), sink: 0))?.Version ?? 0;
+        long? WrittenBy(StreamPlace writer) =>
+            table.Transactions.GetValueOrDefault(DatasetSink.IdOf(writer.Origin(0), sink: 0))?.Version;
 
         WriterHead HeadOf(StreamPlace writer, Checkpoint last)
         {
-            var written = WrittenBy(writer);
+            var written = WrittenBy(writer) ?? 0;
             var beforePending = last.Pending.Where(output => output.Last > written).Select(output => output.First - 1);
-            return new WriterHead(writer, last.Tail, written, Math.Max(written, beforePending.Append(last.Tail[^1].Commit).Min()));
+            return new WriterHead(writer, last.Tail, written, Math.Max(written, beforePending.Append(last.Tail[^1].Commit).Min()))
+            {
+                HasReset = WrittenBy(writer) == 0,
+            };
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class ViewRouter(ChangelogStore store, ViewTables tables)
             writers.Add(new WriterRoute(writer.Place, own.InTable, run.FindAll(entry => entry.Progress is not null)));
         }
 
-        var isPublished = writers.Count == head.Writers.Count && writers.Count == from.Writers.Count;
+        var isPublished = writers.Count == head.Writers.Count && writers.Count == from.Writers.Count && !MayLackReset(head, from);
         return isPublished ? new ViewRoute(from.Version, writers) : await OverTableAsync(head, from, ct);
     }
 
@@ -66,11 +66,15 @@ internal sealed class ViewRouter(ChangelogStore store, ViewTables tables)
     {
         var hasAll = head.Writers.Count > 0 && head.Writers.Count == position.Writers.Count
             && head.Writers.All(writer => position.Of(writer.Place)?.Commit >= writer.Written);
-        if (!hasAll || head.Table.Version <= position.Version) return position;
+        if (!hasAll || head.Table.Version <= position.Version || MayLackReset(head, position)) return position;
         await tables.EnsureOnlyWritersChangedAsync(head.Table, position.Version, skipsErasures, ct);
         var writers = position.Writers.Zip(head.Writers, (own, writer) => own with { InTable = Math.Min(own.Commit, writer.InTable) });
         return position with { Version = head.Table.Version, Writers = [.. writers] };
     }
+
+    // No entry tells of a reset, so only the table has its deletes.
+    private static bool MayLackReset(ViewHead head, ViewPosition position) =>
+        head.Table.Version > position.Version && head.Writers.Any(writer => writer.HasReset && position.Of(writer.Place)?.Commit == 0);
 
     private async Task<ViewRoute> OverTableAsync(ViewHead head, ViewPosition from, CancellationToken ct)
     {

@@ -11,10 +11,15 @@ namespace Pipeline.Tests.Streams.Changelogs;
 /// <summary>A test cluster whose hosts share hubs of two partitions. Its streams move only when a statement makes them.</summary>
 public sealed class StreamCluster : IAsyncLifetime
 {
+    private static readonly TimeSpan s_usualInterval = DatasetSinkServices.IntervalOf(new ConfigurationBuilder().Build());
+
     private FakeHubs? _hubs;
 
     /// <summary>Whether subscribers are answered as on Azure.</summary>
     internal bool ScalesToZero { get; init; }
+
+    /// <summary>How long tables gather outputs; null for the default.</summary>
+    internal TimeSpan? CommitInterval { get; init; }
 
     internal TestCluster Cluster { get; private set; } = null!;
 
@@ -67,6 +72,8 @@ public sealed class StreamCluster : IAsyncLifetime
         .AddSingleton(new StreamOptions { TickInterval = Timeout.InfiniteTimeSpan, ScalesToZero = ScalesToZero })
         .AddSingleton<IPartitionOwnership>(provider => provider.GetRequiredService<PartitionLeases>())
         .AddSingleton(provider => LazyInitializer.EnsureInitialized(ref _hubs, () => new(provider.GetRequiredService<TimeProvider>(), 2)))
+        .AddSingleton(provider => ActivatorUtilities.CreateInstance<DatasetSinkServices>(provider, CommitInterval ?? s_usualInterval)
+            with { Working = provider.GetRequiredService<WorkingPartitions>() })
         // With the host's settings, it would reject streams that need the timer.
         .AddSingleton(provider => ActivatorUtilities.CreateInstance<SourceSetup>(provider, new ConfigurationBuilder().Build()))
         .AddSingleton<IShuffleChannel>(provider => provider.GetRequiredService<FakeHubs>())
