@@ -216,10 +216,8 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         {
             // Views and plain folders have no versions.
             if (copy.Id is null && source.TableId is null && (copy.Revision is not null || !source.IsMissing)) continue;
-            var (table, readAt) = (copy.Id is null ? source : nodes.Find(node => node.TableId == copy.Id), copy.ReadAt!.Value);
-            var isCovered = table?.TableId is not null && (readAt >= table.CommittedAt
-                || await graph.IsUnchangedBetweenAsync(Securables.Of(table.Subject)!.Name, readAt, grantedAt));
-            if (!isCovered) return new Succession(readAt);
+            var table = nodes.Find(node => copy.Id is not null && node.TableId == copy.Id) ?? source;
+            if (!await graph.WasGrantedAsCopiedAsync(table, copy, grantedAt)) return new Succession(copy.ReadAt!.Value);
         }
 
         return null;

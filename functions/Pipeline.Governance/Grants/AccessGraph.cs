@@ -59,12 +59,23 @@ internal sealed class AccessGraph(
     public async Task<AccessNode> ResolveAsync(SourceRef source) =>
         _resolved.GetValueOrDefault(source) ?? _resolved.GetOrAdd(source, await FollowAsync(source));
 
-    /// <summary>Whether a table's log shows that it had the same version at two times.</summary>
-    public async Task<bool> IsUnchangedBetweenAsync(string dataset, DateTimeOffset from, DateTimeOffset to)
+    /// <summary>Whether a table still had the version that a copy was made from when a grant on it began.</summary>
+    public async Task<bool> WasGrantedAsCopiedAsync(AccessNode table, DataSource copy, DateTimeOffset grantedAt)
     {
-        if ((await Relations.FindAsync(dataset, ct)).Table is not { } table) return false;
-        var version = await log.VersionAtAsync(table, from, ct);
-        return version == await log.VersionAtAsync(table, to, ct) && version >= await log.FirstVersionAsync(table, ct);
+        if (table.TableId is not null && (copy.Id ?? table.TableId) == table.TableId)
+        {
+            if (copy.ReadAt >= table.CommittedAt) return true;
+            if ((await Relations.FindAsync(Securables.Of(table.Subject)!.Name, ct)).Table is { } latest
+                && (await VersionSpan.FindAsync(log, latest, grantedAt, ct))?.Covers(copy, grantedAt) == true)
+                return true;
+        }
+
+        foreach (var name in ((string[])[copy.Name, table.Subject]).Distinct())
+        {
+            if ((await documents.Tombstones.FindAsync(name, ct))?.Granted?.Any(span => span.Covers(copy, grantedAt)) == true) return true;
+        }
+
+        return false;
     }
 
     /// <summary>The schema that a dataset of a name is in.</summary>
@@ -175,8 +186,8 @@ internal sealed class AccessGraph(
                 [_, var name] when !ObjectName.IsSegment(name) => node with { IsMissing = true },
                 [DatasetFolders.Container, var name] => await DatasetAsync(node, name),
                 ["schemas", var name] => await SchemaAsync(name),
-                [("models" or "streams") and var container, var name] =>
-                    OfUses(node, await documents.ListUsesAsync(container, name, ct), readsAsOwner: container == "models"),
+                ["models", var name] => OfModel(node, await documents.ListUsesAsync("models", name, ct)),
+                ["streams", var name] => OfUses(node, [.. (await documents.ListUsesAsync("streams", name, ct)).Select(one => one.Use)]),
                 _ => node,
             };
         }
@@ -185,6 +196,18 @@ internal sealed class AccessGraph(
             return node with { HasUnknownSources = true };
         }
     }
+
+    // A model shows values of the rows that it was trained on.
+    private static AccessNode OfModel(AccessNode node, List<(DataUse? Use, DateTimeOffset StoredAt)> versions) =>
+        OfUses(node, [.. versions.Select(version => version.Use)], readsAsOwner: true) with
+        {
+            Copied =
+            [
+                .. from version in versions
+                   from input in version.Use?.Inputs ?? []
+                   select new DataSource(input) { ReadAt = version.StoredAt },
+            ],
+        };
 
     private static AccessNode OfUses(AccessNode node, List<DataUse?> uses, bool readsAsOwner = false) => node with
     {

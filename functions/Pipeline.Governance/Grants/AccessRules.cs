@@ -119,6 +119,17 @@ internal sealed record AccessRules
         return joined > made ? joined : made;
     }
 
+    /// <summary>The times from which the grants on a table and on its schema apply to some user.</summary>
+    public IEnumerable<DateTimeOffset> GrantTimesOf(AccessNode table)
+    {
+        var grants = On(table.Subject).Grants.Concat(On(table.Schema?.Subject).Grants).ToList();
+        var joined = grants.Select(grant => grant.Grantee.Split(':')).Where(grantee => grantee is ["group", _])
+            .SelectMany(grantee => (Groups.GetValueOrDefault(grantee[1]) ?? []).Select(member => MembershipOf(grantee[1], member)))
+            .Select(membership => (DateTimeOffset?)Joined.GetValueOrDefault(membership));
+        return grants.Select(grant => grant.FirstMade ?? grant.Since).Concat(joined).Append(On(table.Subject).MovedAt)
+            .OfType<DateTimeOffset>();
+    }
+
     /// <summary>The rules with a time for the grants that have none: that of the document, which none of them can have followed.</summary>
     public AccessRules Dated(DateTimeOffset written) => this with
     {

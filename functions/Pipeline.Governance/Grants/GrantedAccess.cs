@@ -177,9 +177,14 @@ internal sealed class GrantedAccess(
 
     public override async Task BeforeDeleteAsync(string subject, CancellationToken ct)
     {
-        var node = await new AccessGraph(documents, Log, await grants.GetAsync(ct), ct).GetAllVersionsAsync(subject);
+        var rules = await grants.ReadAsync(ct);
+        var node = await new AccessGraph(documents, Log, rules, ct).GetAllVersionsAsync(subject);
         // What was derived from a view names the view's sources itself.
         if (node is { IsPlainView: false, Sources.Count: > 0 }) await documents.Tombstones.AddAsync(subject, node.Sources, [], ct);
+        if (node.TableId is null || rules.GrantTimesOf(node).ToList() is not [_, ..] times) return;
+        if (await documents.Log.FindAsync(Securables.Of(subject)!.Name, ct) is { } committed
+            && await VersionSpan.ListAsync(documents.Log, committed, times, ct) is [_, ..] granted)
+            await documents.Tombstones.AddAsync(subject, granted, ct);
     }
 
     public override async Task<IReadOnlyList<string>> BeforeRenameAsync(string dataset, string newName, CancellationToken ct)

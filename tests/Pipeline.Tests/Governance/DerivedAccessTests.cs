@@ -158,6 +158,23 @@ public sealed class DerivedAccessTests(TeamApp app) : IClassFixture<TeamApp>
         Assert.Contains("model version buyers/1", await app.CliAsync("operator", "subject", "forget", "email=1@example.org"));
     }
 
+    [Fact]
+    public async Task Model_ThatWasTrainedBeforeItsTableWasBlanked_IsNotOpenedByAGrantOnTheTable()
+    {
+        await app.AddUserAsync("clinic", "submitter");
+        await SqlAsync("clinic", "create table scans as select i % 3 y, i % 7 x from range(90) t(i); revoke all on scans from public");
+        await app.CliAsync("clinic", "train", "scans", "--name", "unblanked", "--label", "y", "--model", "linear");
+        await SqlAsync("clinic", "update scans set y = y % 2");
+        await app.CliAsync("clinic", "train", "scans", "--name", "blanked", "--label", "y", "--model", "linear");
+
+        await SqlAsync("clinic", "grant select on scans to analyst");
+
+        await app.SendAsync("analyst", "GET models/blanked", OK);
+        Assert.Contains("from the grant on", await app.SendAsync("analyst", "GET models/unblanked", Forbidden));
+        await SqlAsync("clinic", "grant select on model unblanked to analyst");
+        await app.SendAsync("analyst", "GET models/unblanked", OK);
+    }
+
     private async Task CreateClosedAsync(string owner, string table)
     {
         await app.AddUserAsync(owner, "submitter");

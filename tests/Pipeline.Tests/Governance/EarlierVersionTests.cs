@@ -149,6 +149,22 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
         Assert.Equal("0", await shared.Analyst.RunAsync($"from {name}_d"));
     }
 
+    [Theory]
+    [InlineData("kept_dropped", "drop table $t purge")]
+    [InlineData("kept_changed", "update $t set pay = 1; drop table $t; create table $t as select 2 pay")]
+    [InlineData("kept_renamed", "update $t set pay = 1; alter table $t rename to $u; drop table $u purge")]
+    [InlineData("kept_swapped", "begin; create table $n as select 2 pay; drop table $t; alter table $n rename to $t; commit")]
+    public async Task Copy_OfTheVersionThatALaterGrantBeganWith_StaysOpenWhenItsSourceIsGone(string name, string statements)
+    {
+        await _owner.RunAsync(
+            $"create table {name}_t as select 0 pay", $"revoke all on {name}_t from public", $"create table {name}_c as from {name}_t",
+            $"grant select on {name}_t to analyst");
+        await _owner.RunAsync(statements.Replace("$", $"{name}_").Split("; "));
+        _cluster.ExpireCaches();
+
+        Assert.Equal("0", await shared.Analyst.RunAsync($"from {name}_c"));
+    }
+
     [Fact]
     public async Task Copy_OfATableThatWasBlankedByReplacingIt_IsOpen()
     {
