@@ -69,6 +69,8 @@ internal sealed record SourceRef(string Subject, string? TableId = null, DateTim
             [var only] => only with { ReadAt = edges.Min(edge => edge.ReadAt) },
             var same => new SourceRef(same[0].Subject, ReadBy: same[0].ReadBy)
             {
+                TableId = same.DistinctBy(edge => edge.TableId).Count() == 1 ? same[0].TableId : null,
+                Through = same.DistinctBy(edge => (edge.TableId, edge.Through)).Count() == 1 ? same[0].Through : null,
                 EndedAt = same.TrueForAll(edge => edge.EndedAt is not null) ? same.Max(edge => edge.EndedAt) : null,
                 IsVersioned = same.TrueForAll(edge => edge.IsVersioned),
                 ReadAt = edges.Min(edge => edge.ReadAt),

@@ -27,7 +27,7 @@ internal sealed class Tombstones(IObjectStore store, TimeProvider time)
             Sources =
             [
                 .. sources.Union(stored.Sources)
-                    .GroupBy(source => (source.Subject, source.ReadBy, source.Move?.From)).Select(SourceRef.Merge),
+                    .GroupBy(source => (source.Subject, source.ReadBy, source.Through, source.Move?.From)).Select(SourceRef.Merge),
             ],
             RenamedTo = [.. renamedTo.Union(stored.RenamedTo)],
         }, ct);

@@ -96,7 +96,7 @@ internal sealed class AccessHistory(Random random, ApiUser admin, ApiUser keeper
             9 => ViewAsync(name, source, $"create view {name} as {query}"),
             10 => ViewAsync(name, source, $"create materialized view {name} as {query}", $"refresh materialized view {name}"),
             11 => ShareAsync(keeper, name, "view", Pick(["select id, '7' as name from base", "select id, name from base where id < 2"])),
-            12 => ShareAsync(colleague, name, "table", "from base"),
+            12 => ShareBaseAsync(name),
             13 => ExportAsync($"'lake:{name}.{Pick(["csv", "parquet"])}'", query),
             14 => RunAsync(keeper, $"grant select on {table} to colleague, public", $"revoke all on {table} from public"),
             15 => ScheduleAsync(name, source),
@@ -129,6 +129,13 @@ internal sealed class AccessHistory(Random random, ApiUser admin, ApiUser keeper
         _readByViews.Add(source);
         Datasets.Add(name);
         return RunAsync(keeper, statements);
+    }
+
+    // The copy is older than the colleague's grant, which does not cover it if the root had changed by then.
+    private async Task ShareBaseAsync(string name)
+    {
+        var (_, body, _) = await colleague.TrySendAsync("POST query", "from base");
+        if (!body.Contains("only from the grant on", StringComparison.Ordinal)) await ShareAsync(colleague, name, "table", "from base");
     }
 
     private Task ShareAsync(ApiUser user, string name, string kind, string query)

@@ -29,6 +29,7 @@ public sealed class AnnouncedAccessTests(ITestOutputHelper output) : GovernedApp
     [InlineData(1_008_498_562)] // UNDROP brings back the source of a view from which a table was saved.
     [InlineData(352_386_867)] // Such a view is replaced by one with the same readers and closed sources.
     [InlineData(352_386_870)] // A table gets directly what it had only through a view.
+    [InlineData(948_664_698)] // A dropped table had read its source through several views.
     public Task ChangeOfWhoCanRead_OfADerivedTable_IsAnnounced(int seed) => CheckHistoryAsync(new Random(seed));
 
     private async Task CheckHistoryAsync(Random random)
