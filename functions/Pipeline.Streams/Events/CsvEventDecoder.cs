@@ -85,15 +85,15 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
                 rest = default;
                 return "a quoted value is not terminated";
             }
-            while (at < record.Length && record[at] != delimiter && record[at] is not ((byte)'\r' or (byte)'\n'))
+            var plain = record[at..];
+            if (plain.IndexOfAny(delimiter, (byte)'\r', (byte)'\n') is >= 0 and var end) plain = plain[..end];
+            if (quoted && plain.Length > 0)
             {
-                if (quoted)
-                {
-                    rest = default;
-                    return "there is text after a quoted value";
-                }
-                _text[_textLength++] = record[at++];
+                rest = default;
+                return "there is text after a quoted value";
             }
+            plain.CopyTo(_text.AsSpan(_textLength));
+            (_textLength, at) = (_textLength + plain.Length, at + plain.Length);
             _fields.Add((start, _textLength - start, quoted));
             if (at < record.Length && record[at] == delimiter)
                 continue;
