@@ -11,11 +11,13 @@ internal sealed class GrantStore(IObjectStore store, TimeProvider time)
 
     private static readonly AccessRules s_none = new();
 
+    private readonly SharedRefreshes<string, AccessRules> _refreshes = new(time, UserStore.KeptFor);
     private readonly Lock _gate = new();
     private volatile Cached? _cached;
 
     public async ValueTask<AccessRules> GetAsync(CancellationToken ct) =>
-        _cached is { } cached && time.GetElapsedTime(cached.At) < UserStore.KeptFor ? cached.Rules : await ReadAsync(ct);
+        _cached is { } cached && time.GetElapsedTime(cached.At) < UserStore.KeptFor ? cached.Rules
+            : await _refreshes.GetAsync(Path, () => ReadAsync(ct), ct);
 
     /// <summary>The rules as they are now. It is the same instance while they are unchanged.</summary>
     public async Task<AccessRules> ReadAsync(CancellationToken ct) => (await RefreshAsync(ct)).Rules;

@@ -13,6 +13,7 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     public static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentLru<string, (PolicyFinding Found, long At)> _kept = new(capacity: 10_000);
+    private readonly SharedRefreshes<(string Subject, long Changes), PolicyFinding> _refreshes = new(time, KeptFor);
     private readonly Lock _keeping = new();
     private long _changes;
 
@@ -27,13 +28,19 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
         if (!fresh && subject.Split('/', 2) is [DatasetFolders.Container, var dataset]
             && LakeListing.Of(dataset)?.ContainsKey($"{dataset}/{ResidencyPolicy.FileName}") == false)
             return PolicyFinding.None;
+        return fresh ? await RefreshAsync(subject, cancellationToken) : await _refreshes.GetAsync(
+            (subject, Volatile.Read(ref _changes)), () => RefreshAsync(subject, cancellationToken), cancellationToken);
+    }
+
+    private async Task<PolicyFinding> RefreshAsync(string subject, CancellationToken cancellationToken)
+    {
         // The moment before the look: what is written during it may have been missed.
         var (at, changes) = (time.GetTimestamp(), Volatile.Read(ref _changes));
         var found = await ReadAsync(subject, cancellationToken);
         lock (_keeping)
         {
             // What this host has changed counts here at once, and a slow look does not undo a later one.
-            if (changes == _changes && (!_kept.TryGet(subject, out kept) || kept.At <= at))
+            if (changes == _changes && (!_kept.TryGet(subject, out var kept) || kept.At <= at))
                 _kept.AddOrUpdate(subject, (found, at));
         }
         return found;
