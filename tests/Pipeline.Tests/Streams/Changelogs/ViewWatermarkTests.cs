@@ -20,9 +20,11 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
     [Theory]
-    [InlineData("")]
-    [LongData(", partition_key = 'k'")]
-    public async Task Views_OverBarsWithLateEventsAndAKill_EqualTheirQueries_WithoutANewSnapshot(string options)
+    [InlineData("", "drop")]
+    [LongData(", partition_key = 'k'", "drop")]
+    [LongData("", "correct")]
+    [LongData(", partition_key = 'k'", "correct")]
+    public async Task Views_OverBarsWithLateEventsAndAKill_EqualTheirQueries_AndOnlyACorrectionNeedsASnapshot(string options, string late)
     {
         const string Longer = "select k, window_start, sum(n) as n from bars group by k, tumble(window_start, '3 minutes')";
         (string Name, string Query)[] all =
@@ -34,7 +36,7 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
             ("market", "select k, window_start, sum(n) over (order by window_start) as total from bars"),
         ];
         var (random, upper) = (new Random(TestTier.Seed(1)), all[..TestTier.Count(2, all.Length)]);
-        await _app.RunAsync(Source(options), View("bars", Bars));
+        await _app.RunAsync(Source(options), View($"bars with (late.then = '{late}')", Bars));
         foreach (var (name, query) in upper) await _app.RunAsync(View(name, query));
 
         for (var round = 0; round < TestTier.Count(2, 8); round++)
@@ -53,7 +55,7 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
             }
         }
 
-        foreach (var (name, _) in upper) Assert.True(await FollowsWatermarkAsync(name), name);
+        foreach (var (name, _) in late == "drop" ? upper : []) Assert.True(await FollowsWatermarkAsync(name), name);
     }
 
     [Theory]
