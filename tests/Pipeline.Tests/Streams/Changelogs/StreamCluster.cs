@@ -72,8 +72,10 @@ public sealed class StreamCluster : IAsyncLifetime
         .AddSingleton(new StreamOptions { TickInterval = Timeout.InfiniteTimeSpan, ScalesToZero = ScalesToZero })
         .AddSingleton<IPartitionOwnership>(provider => provider.GetRequiredService<PartitionLeases>())
         .AddSingleton(provider => LazyInitializer.EnsureInitialized(ref _hubs, () => new(provider.GetRequiredService<TimeProvider>(), 2)))
-        .AddSingleton(provider => ActivatorUtilities.CreateInstance<DatasetSinkServices>(provider, CommitInterval ?? s_usualInterval)
-            with { Working = provider.GetRequiredService<WorkingPartitions>() })
+        .AddSingleton(provider => ActivatorUtilities.CreateInstance<DatasetSinkServices>(provider, CommitInterval ?? s_usualInterval) with
+        {
+            Working = provider.GetRequiredService<WorkingPartitions>(),
+        })
         // With the host's settings, it would reject streams that need the timer.
         .AddSingleton(provider => ActivatorUtilities.CreateInstance<SourceSetup>(provider, new ConfigurationBuilder().Build()))
         .AddSingleton<IShuffleChannel>(provider => provider.GetRequiredService<FakeHubs>())
