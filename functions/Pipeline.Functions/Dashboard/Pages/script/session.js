@@ -13,10 +13,19 @@ export const blank = () => {
   document.querySelectorAll("dialog").forEach(dialog => dialog.remove());
 };
 
+let isReloading = false;
+
 /** Loads the page again, which also drops what its modules hold. */
 export const restart = () => {
   blank();
+  // A sign-out in another tab is two storage events, and the second must not interrupt the reload.
+  if (isReloading) return;
+  isReloading = true;
   location.reload();
+  // During an upload, the user may decline it.
+  setTimeout(() => {
+    isReloading = false;
+  }, 1000);
 };
 
 const leave = () => {
