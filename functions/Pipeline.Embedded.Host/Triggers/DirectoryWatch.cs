@@ -8,20 +8,19 @@ namespace Pipeline.Embedded.Triggers;
 /// </summary>
 internal sealed class DirectoryWatch : IDisposable
 {
-    private readonly string _root;
+    private readonly DirectoryObjectStore _store;
     private readonly string _folder;
     private readonly SemaphoreSlim _changed = new(0, 1);
     private FileSystemWatcher? _watcher;
-    private bool _wasThere;
 
-    private DirectoryWatch(string root, string folder) => (_root, _folder) = (root, folder);
+    private DirectoryWatch(DirectoryObjectStore store, string folder) => (_store, _folder) = (store, folder);
 
     /// <summary>A watch of the folder where a pattern's paths are; null if the store is not a directory.</summary>
     public static DirectoryWatch? Of(IObjectStore store, BlobPathPattern pattern)
     {
         if (store is not DirectoryObjectStore directory) return null;
         var folder = pattern.Prefix[..(pattern.Prefix.LastIndexOf('/') + 1)];
-        return new DirectoryWatch(directory.Root, Path.Combine(directory.Root, pattern.Container, folder.Replace('/', Path.DirectorySeparatorChar)));
+        return new DirectoryWatch(directory, Path.Combine(directory.Root, pattern.Container, folder.Replace('/', Path.DirectorySeparatorChar)));
     }
 
     /// <summary>Begins to watch, also again: a store removes a folder with its last object, and the watch goes with it.</summary>
@@ -31,11 +30,10 @@ internal sealed class DirectoryWatch : IDisposable
         _watcher?.Dispose();
         _watcher = null;
         // A store that is away for a while could not be put back where a folder has been made in its place.
-        if (_wasThere && !Directory.Exists(_root)) return;
+        if (_store.IsAway) return;
         try
         {
             Directory.CreateDirectory(_folder);
-            _wasThere = true;
             _watcher = new FileSystemWatcher(_folder) { IncludeSubdirectories = true };
             _watcher.Created += (_, _) => Signal();
             _watcher.Changed += (_, _) => Signal();

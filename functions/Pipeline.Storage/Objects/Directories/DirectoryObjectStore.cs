@@ -43,6 +43,9 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
     /// <summary>The directory, as a full path.</summary>
     public string Root { get; }
 
+    /// <summary>Whether the store was there and is no more, even if an empty folder has taken its place.</summary>
+    internal bool IsAway => _wasThere && !File.Exists(Mark);
+
     /// <summary>Whether the directory itself is the container, whatever that is called.</summary>
     internal bool IsOneContainer { get; init; }
 
