@@ -30,9 +30,9 @@ internal sealed class RelationDrop(DatasetCatalog datasets, TableCommitter table
     {
         for (var attempt = 1; attempt <= MaxCopies; attempt++)
         {
-            var isRetained =
-                tables.Staging is null && DroppedRelation.Of(await datasets.Relations.FindOrUnreadableAsync(Name, ct)) == relation;
-            var (retained, warnings) = isRetained ? await tables.RecycleBin.RetainAsync(Name, ct, statement: Statement) : (null, []);
+            var found = tables.Staging is null ? await datasets.Relations.FindOrUnreadableAsync(Name, ct) : null;
+            var (retained, warnings) = found is not null && DroppedRelation.Of(found) == relation
+                ? await tables.RecycleBin.RetainAsync(found, ct, statement: Statement) : (null, []);
             var wasWritten = false;
             var isDeleted = await tables.DeleteAsync(Name, state =>
             {

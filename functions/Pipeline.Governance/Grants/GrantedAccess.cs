@@ -177,9 +177,8 @@ internal sealed class GrantedAccess(
 
     public override async Task BeforeDeleteAsync(string subject, CancellationToken ct)
     {
-        var rules = await grants.GetAsync(ct);
         // Another instance may just have granted it.
-        if (rules.HasGrants) rules = await grants.ReadAsync(ct);
+        var rules = await grants.ReadAsync(ct);
         var node = await new AccessGraph(documents, Log, rules, ct).GetAllVersionsAsync(subject);
         // What was derived from a view names the view's sources itself.
         if (node is { IsPlainView: false, Sources.Count: > 0 }) await documents.Tombstones.AddAsync(subject, node.Sources, [], ct);

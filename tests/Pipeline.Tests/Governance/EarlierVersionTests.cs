@@ -156,9 +156,9 @@ public sealed class EarlierVersionTests(SharedCluster shared) : IClassFixture<Sh
     [InlineData("kept_swapped", "begin; create table $n as select 2 pay; drop table $t; alter table $n rename to $t; commit")]
     public async Task Copy_OfTheVersionThatALaterGrantBeganWith_StaysOpenWhenItsSourceIsGone(string name, string statements)
     {
-        await _owner.RunAsync($"create table {name}_t as select 0 pay", $"revoke all on {name}_t from public");
-        _cluster.ExpireCaches();
-        await _owner.RunAsync($"create table {name}_c as from {name}_t", $"grant select on {name}_t to analyst");
+        await _owner.RunAsync(
+            $"create table {name}_t as select 0 pay", $"revoke all on {name}_t from public", $"create table {name}_c as from {name}_t",
+            $"grant select on {name}_t to analyst");
         await _owner.RunAsync(statements.Replace("$", $"{name}_").Split("; "));
         _cluster.ExpireCaches();
 

@@ -48,16 +48,16 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
     }
 
     /// <summary>Retains what is about to be dropped. Temporary tables and the parts of streams are left out.</summary>
-    /// <param name="name">Its name.</param>
+    /// <param name="relation">The table or the view, as it was just read.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <param name="isReplaced">Whether another table takes over its log, which keeps the versions of those before it.</param>
     /// <param name="statement">The DROP, which gets a copy of its own, so that it can discard that; null for a COMMIT.</param>
     /// <returns>The copy, if it has made one, and what the user must be told.</returns>
     public async Task<(RetainedCopy? Copy, IReadOnlyList<string> Warnings)> RetainAsync(
-        string name, CancellationToken ct, bool isReplaced = false, string? statement = null)
+        Relation relation, CancellationToken ct, bool isReplaced = false, string? statement = null)
     {
+        var name = relation.Name;
         if (SchemaNames.IsTemporary(name) || Retention <= TimeSpan.Zero) return (null, []);
-        var relation = await datasets.Relations.FindOrUnreadableAsync(name, ct);
         if (relation is MissingRelation or { View.Stream: not null }) return (null, []);
         if (!HasRoomFor(name)) return (null, [NameIsTooLong]);
         if (relation is StoredDefinition { View: var view })

@@ -35,10 +35,16 @@ internal sealed class RelationMoves(
 
         // A table that takes over another's log cannot bring its history, so that stays with its old name or in the recycle bin.
         if (moved is { Table.IsReserved: true }) await MoveHistoryAsync(old, moved, ct);
-        else if (moved is null || old.Drops) warnings.AddRange((await bin.RetainAsync(old.Table.Name, ct, old.Replaces)).Warnings);
+        else if (moved is null || old.Drops) await RetainAsync(old, ct);
         if (moved is not null && old.Replaces)
             await AppendAsync(
                 old, _log.InfoOf(null, old.Operation), [new() { MetaData = TableReplacement.WithPredecessor(old, moved, _now) }], ct);
+    }
+
+    private async Task RetainAsync(SquashedCommit old, CancellationToken ct)
+    {
+        var relation = await catalog.Relations.FindOrUnreadableAsync(old.Table.Name, ct);
+        warnings.AddRange((await bin.RetainAsync(relation, ct, old.Replaces)).Warnings);
     }
 
     private async Task MoveHistoryAsync(SquashedCommit old, SquashedCommit moved, CancellationToken ct)
