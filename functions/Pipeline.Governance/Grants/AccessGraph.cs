@@ -186,8 +186,8 @@ internal sealed class AccessGraph(
                 [_, var name] when !ObjectName.IsSegment(name) => node with { IsMissing = true },
                 [DatasetFolders.Container, var name] => await DatasetAsync(node, name),
                 ["schemas", var name] => await SchemaAsync(name),
-                ["models", var name] => OfModel(node, await documents.ListUsesAsync("models", name, ct)),
-                ["streams", var name] => OfUses(node, [.. (await documents.ListUsesAsync("streams", name, ct)).Select(one => one.Use)]),
+                [("models" or "streams") and var container, var name] =>
+                    OfUses(node, await documents.ListUsesAsync(container, name, ct), readsAsOwner: container == "models"),
                 _ => node,
             };
         }
@@ -197,18 +197,6 @@ internal sealed class AccessGraph(
         }
     }
 
-    // A model shows values of the rows that it was trained on.
-    private static AccessNode OfModel(AccessNode node, List<(DataUse? Use, DateTimeOffset StoredAt)> versions) =>
-        OfUses(node, [.. versions.Select(version => version.Use)], readsAsOwner: true) with
-        {
-            Copied =
-            [
-                .. from version in versions
-                   from input in version.Use?.Inputs ?? []
-                   select new DataSource(input) { ReadAt = version.StoredAt },
-            ],
-        };
-
     private static AccessNode OfUses(AccessNode node, List<DataUse?> uses, bool readsAsOwner = false) => node with
     {
         IsMissing = uses.Count == 0,
@@ -216,6 +204,8 @@ internal sealed class AccessGraph(
         Creator = IdentityOf(uses.FirstOrDefault()?.Owner),
         Sources = [.. uses.OfType<DataUse>().SelectMany(use => use.Subjects.Concat(use.FormerSubjects)
             .Select(subject => new SourceRef(subject) { UsedBy = readsAsOwner ? use.Owner : null })).Distinct()],
+        Copied = [.. uses.OfType<DataUse>().Where(use => use.ReadAt is not null)
+            .SelectMany(use => use.Inputs.Select(input => new DataSource(input) { ReadAt = use.ReadAt }))],
     };
 
     private async Task<AccessNode> SchemaAsync(string name)

@@ -31,12 +31,12 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
     }
 
     /// <summary>What the versions of a model, or a stream, read and write, oldest first. An unreadable document is null.</summary>
-    public async Task<List<(DataUse? Use, DateTimeOffset StoredAt)>> ListUsesAsync(string container, string name, CancellationToken ct)
+    public async Task<List<DataUse?>> ListUsesAsync(string container, string name, CancellationToken ct)
     {
-        var uses = new List<(DataUse?, DateTimeOffset)>();
+        var uses = new List<DataUse?>();
         var documents = store.ListSortedAsync(container, $"{name}/", ct).Where(file => ModuleOf(file) is not null);
         // The shorter path has the lower version number.
-        await foreach (var file in documents.OrderBy(file => file.Path.Length)) uses.Add((await UseOfAsync(file, ct), file.LastModified));
+        await foreach (var file in documents.OrderBy(file => file.Path.Length)) uses.Add(await UseOfAsync(file, ct));
         return uses;
     }
 

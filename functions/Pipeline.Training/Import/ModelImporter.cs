@@ -14,6 +14,9 @@ internal sealed class ModelImporter(ModelPublisher publisher, IObjectStore store
     /// <inheritdoc cref="ModelLineage.Sources"/>
     public IReadOnlyList<string>? Sources { get; init; }
 
+    /// <summary>Whether the job that wrote the file may have read earlier versions of those.</summary>
+    public bool TravelsInTime { get; init; }
+
     /// <exception cref="SpecException">The file cannot be used, or the features or classes do not fit it.</exception>
     public async Task<ModelDocument> ImportAsync(string name, ModelImport request, CancellationToken ct, JobRun? run = null)
     {
@@ -37,7 +40,8 @@ internal sealed class ModelImporter(ModelPublisher publisher, IObjectStore store
         var spec = JsonSerializer.SerializeToElement(new { request.Features, request.Classes }, StoredJson.Options);
         var lineage = new ModelLineage(
             run?.JobId ?? "", run?.Run ?? Guid.NewGuid().ToString("n"), time.GetUtcNow(), 0, 0, 0, [], graph.Software, spec);
-        document = document with { Version = await publisher.ClaimAsync(name, lineage with { Sources = Sources }, ct) };
+        lineage = lineage with { Sources = Sources, ReadAt = TravelsInTime ? DateTimeOffset.MinValue : null };
+        document = document with { Version = await publisher.ClaimAsync(name, lineage, ct) };
         var metrics = new ModelMetrics(new EpochReport(0, 0, 0, new Dictionary<string, double>(), 0, 0, 0, 0, 0, 0, false), []);
         await WriteAsync(ModelFiles.Onnx, request.Onnx);
         await WriteAsync(ModelFiles.Metrics, JsonSerializer.SerializeToUtf8Bytes(metrics, ModelStore.Json));

@@ -31,6 +31,7 @@ internal sealed class OnnxModelFiles(IServiceProvider services, IObjectStore sto
         var importer = new ModelImporter(services.GetRequiredService<ModelPublisher>(), store, time)
         {
             Sources = use?.Inputs.Where(input => !DataUse.IsResult(input)).ToList(),
+            TravelsInTime = use?.TravelsInTime == true,
         };
         return (await importer.ImportAsync(name, request, cancellationToken, run)).Version;
     }

@@ -21,6 +21,9 @@ public sealed record ModelLineage(
     /// <summary>The user who trained or imported it; null if that is unknown.</summary>
     public string? Owner { get; init; }
 
+    /// <summary>The earliest time whose rows its job may have read; null if that is unknown.</summary>
+    public DateTimeOffset? ReadAt { get; init; }
+
     /// <summary>For a model that a command job has written, the datasets and models that the job read; otherwise null.</summary>
     public IReadOnlyList<string>? Sources { get; init; }
 }

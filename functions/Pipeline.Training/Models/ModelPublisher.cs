@@ -114,7 +114,9 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
     // The lineage is the claim on a version: whoever writes it first has it, and knows it again.
     internal async Task<int> ClaimAsync(string name, ModelLineage lineage, CancellationToken cancellationToken)
     {
-        lineage = lineage with { Owner = (await AccessContext.FindUserAsync(cancellationToken))?.Name };
+        var spec = lineage.JobId is "" ? null : await store.FindAsync(JobFiles.Container, JobFiles.Spec(lineage.JobId), cancellationToken);
+        var owner = await AccessContext.FindUserAsync(cancellationToken);
+        lineage = lineage with { Owner = owner?.Name, ReadAt = lineage.ReadAt ?? spec?.LastModified };
         var taken = new SortedSet<int>();
         await foreach (var blob in store.ListAsync(ModelFiles.Container, $"{name}/", cancellationToken))
         {

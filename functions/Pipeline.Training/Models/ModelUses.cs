@@ -20,7 +20,7 @@ internal sealed class ModelUses(JobService jobs) : IDataUses
                 return null;
             var isImported = !model.Spec.TryGetProperty("kind", out _);
             var inputs = isImported ? model.Sources : jobs.Use(JsonSerializer.SerializeToUtf8Bytes(model.Spec), owner).Inputs;
-            return new DataUse(owner, inputs ?? [], []) { Owner = model.Owner };
+            return new DataUse(owner, inputs ?? [], []) { Owner = model.Owner, ReadAt = model.ReadAt ?? model.CreatedAt };
         }
         catch (Exception e) when (e is SpecException or JsonException)
         {

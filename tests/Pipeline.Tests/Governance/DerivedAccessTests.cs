@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Pipeline.Training;
 using static System.Net.HttpStatusCode;
 
 namespace Pipeline.Tests.Governance;
@@ -173,6 +174,23 @@ public sealed class DerivedAccessTests(TeamApp app) : IClassFixture<TeamApp>
         Assert.Contains("from the grant on", await app.SendAsync("analyst", "GET models/unblanked", Forbidden));
         await SqlAsync("clinic", "grant select on model unblanked to analyst");
         await app.SendAsync("analyst", "GET models/unblanked", OK);
+    }
+
+    [Fact]
+    public async Task Model_WhoseTableWasBlankedWhileItsJobRan_IsNotOpenedByAGrantOnTheTable()
+    {
+        await CreateClosedAsync("lab", "assays");
+        await JobAsync("lab", "fitting", "from assays");
+        await SqlAsync("lab", "update assays set pay = 0");
+        var lineage = new ModelLineage("fitting", "run", DateTimeOffset.UtcNow, 0, 0, 0, [], "", JsonElement.Parse("{}"))
+        {
+            Sources = ["datasets/assays"],
+        };
+        await app.Get<ModelPublisher>().ClaimAsync("fitted", lineage, default);
+
+        await SqlAsync("lab", "grant select on assays to analyst");
+
+        Assert.Contains("from the grant on", await app.SendAsync("analyst", "GET models/fitted", Forbidden));
     }
 
     private async Task CreateClosedAsync(string owner, string table)

@@ -23,6 +23,9 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>Whether the caller receives the rows as a file.</summary>
     internal bool IsDownload { get; init; }
 
+    /// <summary>For what retains values of its inputs, as a model does, the earliest time whose rows it may have.</summary>
+    internal DateTimeOffset? ReadAt { get; init; }
+
     /// <summary>Whether it may read an earlier version of an input.</summary>
     internal bool TravelsInTime { get; init; }
 
