@@ -110,8 +110,8 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
         if (!scan.IsSplit && !_inputs.Contains(table.Name))
         {
             // A task sees a table under one name only, and reads a bounded number of bytes of whole tables.
-            if (table.Name == _source?.Table.Name || (_wholeBytes > 0 && _wholeBytes + sizes.Of(table.Name).Bytes > sizes.BroadcastBytes))
-                return ReadStage(new ExchangeNode(scan, 0, []));
+            var isTooMuch = _wholeBytes > 0 && _wholeBytes + sizes.Of(table.Name).Bytes > sizes.BroadcastBytes;
+            if (table.Name == _source?.Table.Name || (isTooMuch && ShrinksInStage(scan))) return ReadStage(new ExchangeNode(scan, 0, []));
             _wholeBytes += sizes.Of(table.Name).Bytes;
             _inputs.Add(table.Name);
         }
@@ -133,6 +133,11 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
         var read = Read(scan, scan.Read.Select(column => SqlText.Name(column.Title)), SqlText.Name(table.Name));
         return conditions.Count == 0 ? read : $"SELECT * FROM ({read}){SqlWriter.Where(conditions)}";
     }
+
+    // A stage that neither filters a table nor drops many of its bytes would only copy it.
+    private bool ShrinksInStage(ScanNode scan) =>
+        scan.Conditions.Count > 0 || stages.Distributor.Filters.Of(scan).Any(filter => filter.FiltersRows)
+        || 2 * Exchanges.Estimator.BytesRead(scan) < Exchanges.Sizes.Of(scan.Table.Name).Bytes;
 
     private bool Prunes(ScanKeys filter) => tasks > 1 && Exchanges.Sizes.Of(_source!.Table.Name).Clustered.Contains(filter.Column.Title);
 

@@ -36,6 +36,27 @@ public sealed class DealtColumnsTests
         Assert.Equal(ScanBlockKind.Rows, plan.Split.Blocks.Last(b => b.Kind != ScanBlockKind.Aggregate).Kind);
     }
 
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("where u.v > 0", 1)]
+    public async Task Plan_TaskReadsSeveralTablesWhole_HasAStageOnlyForOneThatItFilters(string filter, int derived)
+    {
+        var sizes = new TableSizes(
+            new Dictionary<string, TableSize>
+            {
+                ["t"] = new(100_000_000, 10, new Dictionary<string, long>()),
+                ["u"] = new(1_000_000, 1, new Dictionary<string, long>()),
+                ["w"] = new(1_000_000, 1, new Dictionary<string, long>()),
+            },
+            FitOneTask: true)
+        { BroadcastBytes = 1_500_000 };
+        var sql = $"select sum(v) from t union all select sum(v) from w union all select sum(v) from u {filter}";
+
+        var plan = await new QueryPlanner().PlanAsync(sql, [Table("t"), Table("u"), Table("w")], "t", default, _ => Task.FromResult(sizes));
+
+        Assert.Equal(derived, plan.Split!.Derived.Count);
+    }
+
     private static Task<QueryPlan> PlanAsync(string sql) => new QueryPlanner().PlanAsync(sql, [Table("t"), Table("u")], "t", default, reads =>
         Task.FromResult(new TableSizes(reads.ToDictionary(r => r.Table, _ => new TableSize(1_000_000, 100, new Dictionary<string, long>())), FitOneTask: false)));
 
