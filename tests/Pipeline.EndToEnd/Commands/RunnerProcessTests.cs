@@ -69,6 +69,7 @@ public sealed class RunnerProcessTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Mpi_AcrossTwoRunners_ReturnsItsCheckpointToTheSamePaths_AfterARetry()
     {
         using var programs = await NativePrograms.BuildAsync();

@@ -10,6 +10,7 @@ namespace Pipeline.EndToEnd.EventHubs;
 public class DotnetProcessorTests(AzuriteFixture fixture) : IClassFixture<AzuriteFixture>
 {
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Process_TwoProcessorsOfWhichOneEnds_HandleEveryEventAndARestartGoesOnBehindTheCheckpoints()
     {
         const int Count = 60;

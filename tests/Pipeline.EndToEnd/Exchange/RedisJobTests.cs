@@ -34,6 +34,7 @@ public sealed class RedisJobTests(RedisJobTests.Fixture app) : IClassFixture<Red
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Training_WhoseConnectionsAreClosed_RollsBack_AndHasTheSameWeights()
     {
         const string Spec = """

@@ -26,6 +26,7 @@ public sealed class PhotoCommandTests : IDisposable
     public void Dispose() => _sample.Dispose();
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task FrozenLayers_OfAFineTuningOnSplitFolders_DoNotTravel_AndGiveTheSameFeatures()
     {
         var first = await RunAsync("train signs/ --model lenet --epochs 1");

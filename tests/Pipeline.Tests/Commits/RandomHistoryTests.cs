@@ -93,7 +93,7 @@ public sealed class RandomHistoryTests
 
     [Theory]
     [MemberData(nameof(ContentionSeeds))]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Long")]
     public async Task Transactions_ThatContendWhileACommitIsLate_SeeWhatTheModelAllows(int number)
     {
         var seed = TestTier.Seed(0) + number;

@@ -124,6 +124,7 @@ public sealed class ViewWatermarkTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Over_AtTenTimesTheBars_KeepsItsState()
     {
         await _app.RunAsync(Source(), View("bars", Bars), View("moves", Moves));
