@@ -24,6 +24,7 @@ public static class BatchServices
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
             Disk = TaskDisk.Of(provider.GetService<IConfiguration>()),
+            Memory = MemoryOf(provider),
             Functions = provider.GetRequiredService<FunctionRunner>(),
             Topology = provider.GetService<Topology>() ?? Topology.Distributed,
             Reader = provider.GetRequiredService<PlanningQueries>(),
@@ -31,6 +32,7 @@ public static class BatchServices
             Slots = provider.GetService<TaskPlacement>() is { } placement
                 ? new ClusterSlots(placement, provider.GetRequiredService<TimeProvider>()) : null,
         })
+        .AddSingleton(provider => new ChunkCache(TableCacheSize.Of(provider.GetService<IConfiguration>())))
         .AddSingleton<BatchInputs>()
         .AddSingleton(provider =>
         {

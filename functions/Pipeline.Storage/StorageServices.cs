@@ -24,7 +24,10 @@ public static class StorageServices
             provider.GetRequiredService<TimeProvider>())));
         services.TryAddSingleton<IDataPolicy, NoDataPolicy>();
         services.TryAddSingleton(provider =>
-            new FooterReader(provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<TimeProvider>()));
+            new FooterReader(provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<TimeProvider>())
+            {
+                Chunks = provider.GetService<ChunkCache>() ?? new ChunkCache(ChunkCache.DefaultBytes),
+            });
         services.TryAddSingleton(TableRetention.Read(configuration));
         services.TryAddSingleton(provider =>
         {

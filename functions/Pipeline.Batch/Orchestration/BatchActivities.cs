@@ -8,12 +8,13 @@ namespace Pipeline.Batch;
 /// whose output is there already does nothing.</summary>
 public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPlans plans, PartitionLayouts layouts, BatchTaskRunner runner, IObjectStore store, TimeProvider time)
 {
-    /// <summary>Plans the job and writes the plan. A small statement also runs and commits, so that its job is this one activity.</summary>
+    /// <summary>Plans the job and writes the plan. A small statement or query also runs and commits, so that its job is this one activity.</summary>
     [Function(nameof(PlanBatch))]
     public async Task<BatchShape> StartBatch([ActivityTrigger] JobRun run, CancellationToken cancellationToken)
     {
         var (shape, first) = await PlanAsync(run, mayCommit: true, cancellationToken);
         if (first is null) return shape;
+        using var result = first.Result;
         try
         {
             return shape with { Outcome = await RunFinalAsync(run with { StartedAt = null }, first, cancellationToken) };
@@ -29,10 +30,11 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     public async Task<BatchShape> PlanBatch(JobRun run, CancellationToken cancellationToken) =>
         (await PlanAsync(run, mayCommit: false, cancellationToken)).Shape;
 
-    internal Task<(BatchShape Shape, FirstAttempt? First)> PlanAsync(JobRun run, bool mayCommit, CancellationToken cancellationToken) =>
+    internal Task<(BatchShape Shape, FirstAttempt? First)> PlanAsync(
+        JobRun run, bool mayCommit, CancellationToken cancellationToken, bool isInRequest = false) =>
         JobTask.ObserveAsync(run.JobId, "plan", async report =>
         {
-            var planned = await new PlanTask(specs, planner, plans, runner.PublisherOf(run), runner.Sessions, time)
+            var planned = await new PlanTask(specs, planner, plans, runner.PublisherOf(run), runner.Sessions, time) { IsInRequest = isInRequest }
                 .RunAsync(run, mayCommit, cancellationToken);
             if (planned.Shape.Error is { } error)
                 report(error);

@@ -36,6 +36,9 @@ public sealed record BatchFile(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Slices { get; init; }
 
+    /// <summary>Whether a log of this app names it, so that an erasure would evict it from a cache.</summary>
+    internal bool IsOfOwnTable => FileVersion.LengthOf(ETag) is not null && !ConnectedName.Is(Path);
+
     /// <summary>See <see cref="ParquetSlice.Cacheable"/>. It is not stored.</summary>
     internal ObjectInfo? Cacheable { get; init; }
 }

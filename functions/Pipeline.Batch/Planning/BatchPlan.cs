@@ -49,6 +49,9 @@ public sealed record BatchPlan(
     /// <summary>If it reads only the first row groups of a table, how many rows make its result complete. That is not stored.</summary>
     internal long? CompleteAt { get; init; }
 
+    /// <summary>If it holds only once a <see cref="OneTaskAttempt"/> has succeeded, how long that may take. That is not stored.</summary>
+    internal TimeSpan? AttemptLimit { get; init; }
+
     /// <summary>How many threads a task has.</summary>
     public int Threads { get; init; } = 1;
 

@@ -8,6 +8,8 @@ namespace Pipeline.Batch;
 /// and packs the rest into tasks.</summary>
 public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, BatchScoring scoring, BatchPublisher publisher)
 {
+    private const string OneTaskWarning = "Warning: one task gets about";
+
     /// <summary>Runs the queries that a plan depends on, such as that for the values of a PIVOT.</summary>
     internal PlanningQueries? Reader { get; init; }
 
@@ -23,6 +25,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
     /// <summary>The disk of an instance; null if it is not known.</summary>
     internal TaskDisk? Disk { get; init; }
+
+    /// <summary>The memory of this instance; null if it is not known.</summary>
+    internal InstanceMemory? Memory { get; init; }
 
     /// <inheritdoc cref="RelayLayout.MaxDirectPartitions"/>
     internal int MaxDirectPartitions { get; set; } = RelayLayout.MaxDirectPartitions;
@@ -93,8 +98,12 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             lowered = lowered with { Spec = spec = spec with { Options = spec.Options with { TaskSize = taskSize } } };
         if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
-        if (Disk is not null && !tables.Any(table => table.IsLocal))
-            lowered = lowered with { Spec = spec = spec with { Options = spec.Options with { DiskBytes = Disk.Bytes } } };
+        if (!tables.Any(table => table.IsLocal))
+        {
+            var options = spec.Options with { DiskBytes = Disk?.Bytes, InstanceBytes = Memory?.MaxLease };
+            lowered = lowered with { Spec = spec = spec with { Options = options } };
+        }
+
         if (spec.Apply is { Distribution: { Tasks: 0 } groups })
         {
             groups = groups with { Tasks = await CountSlotsAsync(spec.Options, cancellationToken) };
@@ -104,7 +113,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var planner = QueryShortcuts.Of(job) is { } shortcuts ? queries.With(shortcuts) : queries;
         if (job.SkipsPruning) planner = queries.WithoutPruning;
         if (spec.Apply is not null) planner = queries.With(spec.Apply.Distribution with { Fields = Functions.FieldsOf(spec.Apply) });
-        var query = spec.Query.Length == 0 ? null : await QueryAsync(planner, lowered, faults, cancellationToken);
+        var oneTask = OneTaskCost.Of(job, Shares(spec, tables));
+        var meter = new TableMeter(tables, Shares(spec, tables)) { MayUseThreads = spec.Apply is null, OneTask = oneTask };
+        var query = spec.Query.Length == 0 ? null : await QueryAsync(planner, lowered, meter, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column from one of the model's.
         var lacksModel = spec.Score is not null && score is null;
@@ -123,6 +134,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var plan = hasNothingNew ? EmptyPlan(spec, query, score)
             : await PlanAsync(spec, tables, query, score, cancellationToken, MaxDirectPartitions);
         if (!job.IsOnlyDescribed && query.Limit is null && !tables.Any(table => table.IsLocal)) Disk?.EnsureFits(plan, query);
+        if (oneTask is not null) plan = await PreferOneTaskAsync(plan, oneTask, spec, tables, query, cancellationToken);
         if (!tables.Any(table => table.IsLocal)) plan = RemoteBundles.AddTo(plan, Shares(spec, tables).ParallelTasks, Disk);
         PseudonymGenerations.Check(plan, tables, query.Reads);
         return StatementStages.AddTo(plan, lowered) with
@@ -149,6 +161,18 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         SpecFault InStatement(SpecFault fault) =>
             spec.Statement is not null && fault.Pointer.StartsWith("/output/", StringComparison.Ordinal)
                 ? fault with { Pointer = "/query" } : fault;
+    }
+
+    private static async Task<BatchPlan> PreferOneTaskAsync(
+        BatchPlan plan, OneTaskCost cost, BatchSpec spec, IReadOnlyList<OpenTable> tables, QueryPlan query, CancellationToken ct)
+    {
+        if (cost.FindTimeLimit(await BytesAsync(tables, query.Reads, ct), plan.Graph) is not { } limit) return plan;
+        var isSplittable = plan.Stages.Count > 0 || (query.Reason == QueryPlanner.TooSmall && Largest(spec, tables) is not null);
+        if (!isSplittable) return plan with { AttemptLimit = limit };
+        var reason = $"that is expected to be faster than stages. If it takes longer than {Duration.Format(limit)}, it is split.";
+        var whole = await PlanAsync(spec, tables, query with { Split = null, Reason = reason }, score: null, ct);
+        var notes = whole.Notes.Where(note => !note.StartsWith(OneTaskWarning, StringComparison.Ordinal));
+        return whole with { AttemptLimit = limit, Notes = [.. notes] };
     }
 
     private PlannedApply? PlanApply(ApplySpec? spec, IReadOnlyList<ColumnSchema> rows, List<SpecFault> faults) => spec switch
@@ -220,7 +244,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             : tables.Any(t => t.IsLocal) && query.Reason == QueryPlanner.TooSmall ? []
             : [new Bottleneck(read.Sum(table => table.Files.Sum(file => file.Bytes)), "the query is not split")];
         notes.AddRange(bottlenecks.Where(b => b.Bytes > spec.Options.MemoryPerTask / 2).DistinctBy(b => b.Reason).Select(b =>
-            $"Warning: one task gets about {ByteSize.Format(b.Bytes)} of Parquet, because {b.Reason}. It has "
+            $"{OneTaskWarning} {ByteSize.Format(b.Bytes)} of Parquet, because {b.Reason}. It has "
             + $"{ByteSize.Format(spec.Options.MemoryPerTask)} of memory (memoryPerTask) and may fail on an instance with little disk. "
             + "Filter or aggregate earlier, or add a key to the join or window."));
         if (FlexPlan.NoteOnTimeout(spec.Options.TaskTimeout, "Lower taskSize") is { } tooLong)
@@ -331,10 +355,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     }
 
     private async Task<QueryPlan?> QueryAsync(
-        QueryPlanner planner, LoweredQuery lowered, List<SpecFault> faults, CancellationToken cancellationToken)
+        QueryPlanner planner, LoweredQuery lowered, TableMeter meter, List<SpecFault> faults, CancellationToken cancellationToken)
     {
         var (spec, tables) = (lowered.Spec, lowered.Tables);
-        var meter = new TableMeter(tables, Shares(spec, tables)) { MayUseThreads = spec.Apply is null };
         try
         {
             return await (spec.Statement is null ? planner : planner.ForGenerated).PlanAsync(

@@ -18,9 +18,12 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
     /// <summary>Whether the threads of one task can share all the work. A user's function runs on one.</summary>
     public bool MayUseThreads { get; init; } = true;
 
+    /// <summary>Null unless the query may run as a <see cref="OneTaskAttempt"/>.</summary>
+    public OneTaskCost? OneTask { get; init; }
+
     /// <summary>Up to how many bytes of Parquet one task processes what would otherwise be shuffled.</summary>
     public static long OneTaskBytes(BatchOptions options) =>
-        options.TaskSize ?? Math.Min(options.MemoryPerTask / Unpacked, options.DiskBytes / CopiesOnDisk ?? long.MaxValue);
+        options.TaskSize ?? Math.Min(options.PlannedMemory / Unpacked, options.DiskBytes / CopiesOnDisk ?? long.MaxValue);
 
     public async Task<TableSizes> MeasureAsync(IReadOnlyList<TableRead> reads, CancellationToken cancellationToken)
     {
@@ -34,8 +37,9 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
 
         var total = sizes.Values.Sum(size => size.Bytes);
         // On one machine, the threads of one task share its work for less than tasks would, as long as they have the memory.
-        if (MayUseThreads && options is { TaskSize: null, ShufflePartitions: null } && tables.Any(table => table.IsLocal)
-            && total <= options.MemoryPerTask * options.ParallelTasks)
+        var fitsMachine = MayUseThreads && options is { TaskSize: null, ShufflePartitions: null } && tables.Any(table => table.IsLocal)
+            && total <= options.MemoryPerTask * options.ParallelTasks;
+        if (fitsMachine || OneTask?.BeatsEveryPlan(total) == true)
             return new TableSizes(sizes.ToDictionary(size => size.Key, size => size.Value with { Tasks = 1 }), FitOneTask: true);
 
         var taskBytes = options.TaskSize ?? TaskPacking.LargestShare;
@@ -44,7 +48,7 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
             AlwaysShuffled = options.ShufflePartitions is not null,
             TaskBytes = taskBytes,
             OneTaskBytes = OneTaskBytes(options),
-            BroadcastBytes = Math.Min(2 * taskBytes, options.MemoryPerTask / Hashed),
+            BroadcastBytes = Math.Min(2 * taskBytes, options.PlannedMemory / Hashed),
         };
     }
 

@@ -42,4 +42,8 @@ internal sealed record SmallCommit(string[] Summary, bool Notifies);
 /// <summary>What the attempt that has stored a plan knows for its commit, which no other attempt can have made yet.</summary>
 /// <param name="Resolved">Has the target, as of the moment when the plan was stored.</param>
 /// <param name="Marker">The target's <c>_SUCCESS</c> at that moment; null for none.</param>
-internal sealed record FirstAttempt(RelationCatalog Resolved, ObjectInfo? Marker);
+internal sealed record FirstAttempt(RelationCatalog Resolved, ObjectInfo? Marker)
+{
+    /// <summary>The rows of its query, which its caller disposes; null if it has not run one.</summary>
+    public AttemptResult? Result { get; init; }
+}

@@ -4,15 +4,21 @@ using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>Runs small writes and DDL in their request, with the activities that <see cref="BatchOrchestrator"/> would call.</summary>
+/// <summary>Runs small writes, DDL and small queries in their request, with the activities that their orchestration would call.</summary>
 internal sealed class InlineStatements(BatchActivities activities, TimeProvider time) : IInlineRunner
 {
     private const string Final = "final";
     private const int MaxFiles = 100;
 
+    // The request hands its job over after 15 seconds.
+    private static readonly TimeSpan s_maxAttempt = TimeSpan.FromSeconds(6);
+
+    private int _running;
+
     /// <summary>Marks a validated spec if its plan is small.</summary>
     public static async Task MarkAsync(JobSpec spec, BatchPlan plan, RelationCatalog relations, CancellationToken ct)
     {
+        if (plan.AttemptLimit <= s_maxAttempt && spec.Priority is not < 0) spec.Keep(new SmallQuery());
         if (plan is not { Statement: not null, Stages.Count: 0, Score: null, Apply: null }) return;
         var isSmall = plan.Target switch
         {
@@ -24,12 +30,29 @@ internal sealed class InlineStatements(BatchActivities activities, TimeProvider 
         if (isSmall) spec.Keep(new Small());
     }
 
-    public bool Accepts(JobSpec spec) => spec.Find<Small>() is not null;
+    // Queries that find no idle core go to the queue, from which all instances take them.
+    public bool Accepts(JobSpec spec) =>
+        spec.Find<Small>() is not null
+        || (spec.Find<SmallQuery>() is not null && Volatile.Read(ref _running) < Environment.ProcessorCount);
 
     public async Task<InlineOutcome?> RunAsync(JobRun run, Task scheduled, CancellationToken ct)
     {
+        Interlocked.Increment(ref _running);
+        try
+        {
+            return await AttemptAsync(run, scheduled, ct);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
+    }
+
+    private async Task<InlineOutcome?> AttemptAsync(JobRun run, Task scheduled, CancellationToken ct)
+    {
         var started = time.GetTimestamp();
-        var (shape, first) = await activities.PlanAsync(run, mayCommit: true, ct);
+        var (shape, first) = await activities.PlanAsync(run, mayCommit: true, ct, isInRequest: true);
+        using var result = first?.Result;
         await scheduled;
         run = run with { StartedAt = null };
         JobState? state = null;
@@ -68,4 +91,6 @@ internal sealed class InlineStatements(BatchActivities activities, TimeProvider 
     }
 
     private sealed record Small;
+
+    private sealed record SmallQuery;
 }

@@ -44,8 +44,9 @@ internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, Task
         return (stored, attempt);
     }
 
-    // All that the commit needs is fetched while the plan is stored.
-    private async Task<(BatchPlan Plan, FirstAttempt? Attempt)> StoreAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    /// <summary>Stores a plan, and meanwhile fetches all that its commit needs.</summary>
+    /// <returns>The plan that holds; the attempt is null if that is another one.</returns>
+    public async Task<(BatchPlan Plan, FirstAttempt? Attempt)> StoreAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
         var resolved = publisher.Datasets.Relations.ForCommit();
         var dataset = plan.WrittenRows is null ? null : plan.Output!.Dataset;

@@ -16,6 +16,12 @@ public sealed record BatchOptions(long? TaskSize, int ParallelTasks, long Memory
     /// <summary>The disk to which a task fetches its input, in bytes; null if it reads in place, or that is not known.</summary>
     internal long? DiskBytes { get; init; }
 
+    /// <summary>The most memory that the planning instance can give a task, in bytes; null for local files.</summary>
+    internal long? InstanceBytes { get; init; }
+
+    /// <summary>The memory that a plan counts on for a task. It takes other instances to be like its own.</summary>
+    internal long PlannedMemory => Math.Min(MemoryPerTask, InstanceBytes ?? long.MaxValue);
+
     /// <summary>What holds where the spec is silent.</summary>
     public static BatchOptions Default { get; } = new(null, 64, 1024 * Megabyte, TimeSpan.FromMinutes(30));
 

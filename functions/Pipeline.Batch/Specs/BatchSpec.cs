@@ -51,6 +51,9 @@ public sealed record BatchSpec(
     /// <summary>How many tasks the cluster runs at once; null elsewhere.</summary>
     internal int? Slots { get; init; }
 
+    /// <summary>Whether it is planned without regard to a <see cref="OneTaskAttempt"/>, because that has failed or cannot run.</summary>
+    internal bool SkipsOneTaskAttempt { get; init; }
+
     /// <summary>The statement that <see cref="Query"/> is; null for a SELECT. <see cref="Output"/> is its target.</summary>
     internal WriteStatement? Statement { get; init; }
 

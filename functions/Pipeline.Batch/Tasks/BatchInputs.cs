@@ -132,8 +132,8 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     /// <summary>Adds tables and the states of earlier stages, whole but for those of one block, of which a part of the groups will do.</summary>
     public async Task AddAsync(TaskInput input, BatchPlan plan, JobRun run, IReadOnlyList<string> names, CancellationToken cancellationToken, (ScanBlock Block, TaskPart Part)? some = null)
     {
-        foreach (var table in plan.Tables.Where(t => names.Contains(t.Name, StringComparer.OrdinalIgnoreCase)))
-            await AddTableAsync(input, table, table.Files, TaskPart.Whole, cancellationToken);
+        await AddWholeAsync(
+            input, [.. plan.Tables.Where(table => names.Contains(table.Name, StringComparer.OrdinalIgnoreCase))], cancellationToken);
         await TaskRecords.WriteAsync(store, footers, plan, run, input, cancellationToken);
         foreach (var index in plan.StagesNamed(names))
         {
@@ -272,7 +272,26 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             input.Session.AddDerived(((DeriveStage)stage).Table, files);
     }
 
+    // A query over a star schema has many tables of one file. Those are fetched together, as the files of one table are.
+    private async Task AddWholeAsync(TaskInput input, List<BatchTable> tables, CancellationToken ct)
+    {
+        var small = tables.FindAll(table => table.Files.Count <= 1);
+        var fetched = new (TableSchema Schema, IReadOnlyList<ParquetFile> Files)[small.Count];
+        await ParallelAsync(
+            small.Count, async i => fetched[i] = await FetchTableAsync(input, small[i], small[i].Files, TaskPart.Whole, ct), ct);
+        foreach (var (schema, files) in fetched) input.Session.AddTable(schema, files);
+        foreach (var table in tables.Where(table => table.Files.Count > 1))
+            await AddTableAsync(input, table, table.Files, TaskPart.Whole, ct);
+    }
+
     private async Task AddTableAsync(
+        TaskInput input, BatchTable table, IReadOnlyList<BatchFile> files, TaskPart part, CancellationToken ct, bool isUnfiltered = false)
+    {
+        var (schema, local) = await FetchTableAsync(input, table, files, part, ct, isUnfiltered);
+        input.Session.AddTable(schema, local);
+    }
+
+    private async Task<(TableSchema Schema, IReadOnlyList<ParquetFile> Files)> FetchTableAsync(
         TaskInput input, BatchTable table, IReadOnlyList<BatchFile> files, TaskPart part, CancellationToken cancellationToken,
         bool isUnfiltered = false)
     {
@@ -283,7 +302,12 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         await ParallelAsync(files.Count, async i =>
         {
             var slice = new ParquetSlice(DatasetFolders.Container, files[i].Path, files[i].ETag, stored, files[i].RowGroups) { Deletes = files[i].Deletes };
-            var share = slice with { Part = (part.Number, part.Of), Cacheable = input.UsesCache ? files[i].Cacheable : null };
+            var share = slice with
+            {
+                Part = (part.Number, part.Of),
+                Cacheable = input.UsesCache ? files[i].Cacheable : null,
+                UsesCacheIfPresent = files[i].IsOfOwnTable,
+            };
             var fetched = await fetcher.FetchAsync(share, input.Folder, cancellationToken);
             input.Slices.Enqueue((slice, fetched));
             input.Count(files[i], fetched);
@@ -294,7 +318,8 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         }, cancellationToken);
         if (files is [var first, ..] && IDatabases.IsRange(first.ETag)) part = TaskPart.Whole; // The database has picked the rows.
         var partitionColumns = table.PartitionColumns.Where(p => read.Exists(c => string.Equals(c.Name, p, StringComparison.OrdinalIgnoreCase)));
-        input.Session.AddTable(new TableSchema(table.Name, read) { PartitionColumns = [.. partitionColumns] }, part.Cut([.. local.Zip(files, (l, f) => (l, f.Rows))]));
+        var schema = new TableSchema(table.Name, read) { PartitionColumns = [.. partitionColumns] };
+        return (schema, part.Cut([.. local.Zip(files, (l, f) => (l, f.Rows))]));
     }
 
     private async Task<IReadOnlyList<RowSpan>> SpansAsync(

@@ -68,10 +68,9 @@ public sealed class BatchTaskRunner
     }
 
     /// <summary>Runs a task of a stage.</summary>
-    public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>
-        _publisher.Datasets.Footers.Chunks.YieldToAsync(async () =>
-            await RunByStageAsync(
-                await _layouts.Outline.WithSplitAsync(plan, task, cancellationToken), task, PublisherOf(task.JobRun), cancellationToken));
+    public async Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>
+        await RunByStageAsync(
+            await _layouts.Outline.WithSplitAsync(plan, task, cancellationToken), task, PublisherOf(task.JobRun), cancellationToken);
 
     private static TableConverter ConverterOf(BatchPublisher publisher) => new(publisher.Datasets, publisher.Tables);
 

@@ -26,7 +26,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
             if (summary.Count > 0) return await RunOnceAsync();
             try
             {
-                outcome = await WriteResultAsync(plan, run, ct);
+                outcome = await WriteResultAsync(plan, run, first?.Result, ct);
                 await plan.Target.CommitAsync(publisher, plan, run, ct);
             }
             catch (Exception) when (!commit.HasCommitted && !ct.IsCancellationRequested)
@@ -92,12 +92,13 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
     private async Task<TaskReport> RunQueryAsync(BatchPlan plan, JobRun run, CancellationToken ct) =>
         !plan.StatesAreResult && plan.Target.NeedsRows ? await queries.RunFinalQueryAsync(plan, run, ct) : new TaskReport();
 
-    private async Task<BatchOutcome> WriteResultAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    private async Task<BatchOutcome> WriteResultAsync(BatchPlan plan, JobRun run, AttemptResult? attempt, CancellationToken ct)
     {
-        var report = await RunQueryAsync(plan, run, ct);
+        var stored = attempt is null ? null : await attempt.TryStoreAsync(store, plan, run, ct);
+        var report = stored ?? await RunQueryAsync(plan, run, ct);
         var drift = await driftCheck.RunAsync(plan, run, ct);
         var files = plan.ResultFiles(run);
-        var (rows, bytes) = await inputs.MeasureAsync(plan.Container(), files, ct);
+        var (rows, bytes) = stored is null ? await inputs.MeasureAsync(plan.Container(), files, ct) : (stored.Rows, stored.Bytes);
         var columns =
             await ResultSchemas.OffloadAsync(store, run.JobId, [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], ct);
         return new BatchOutcome(

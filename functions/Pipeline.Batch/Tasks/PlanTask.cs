@@ -21,6 +21,9 @@ internal sealed class PlanTask(
         EarlierAttempt,
     }
 
+    /// <summary>Whether it runs in the request that has just validated the job.</summary>
+    public bool IsInRequest { get; init; }
+
     /// <param name="run">The job.</param>
     /// <param name="mayCommit">Whether the caller runs the final task of a small statement itself.</param>
     /// <param name="ct">Cancels the work.</param>
@@ -34,8 +37,17 @@ internal sealed class PlanTask(
         try
         {
             if (await RunMarkers.FindRemainderAsync(_store, run, ct) is { } remainder) return (remainder, null);
-            var (plan, origin) = await MakePlanAsync(run, findsEarlier: mayCommit, ct);
+            var spec = await specs.ReadAsync(run.JobId, ct);
+            var (plan, origin) = await MakePlanAsync(spec, run, findsEarlier: mayCommit, ct);
             await preparing;
+            if (plan.AttemptLimit is not null)
+            {
+                var firstPlanMs = watch.ElapsedMilliseconds;
+                if (mayCommit && await TryOneTaskAsync(plan, run, origin, ct) is var (whole, attempt))
+                    return (await FinishAsync(whole, run, firstPlanMs, ct), attempt);
+                plan = await planner.PlanAsync(spec.Once(BatchSpec.Read) with { SkipsOneTaskAttempt = true }, _catalog, run.JobId, ct);
+            }
+
             if (plan.Stages.Count > 0 && TaskSessions.IsLocal(_store, plan))
                 plan = plan with { Cores = Math.Min(plan.Options.ParallelTasks, TaskSessions.Cores) };
             var planMs = watch.ElapsedMilliseconds;
@@ -43,8 +55,7 @@ internal sealed class PlanTask(
                 ? await new SmallWriter(publisher, plans, sessions, time)
                     .StoreAsync(plan, run, _catalog.Relations, origin == PlanOrigin.Here, ct)
                 : (await plans.WriteAsync(run, plan, ct), null);
-            if (PlanOutline.IsNeededFor(stored)) await new PlanOutline(plans).WriteAsync(stored, run, ct);
-            return (ShapeOf(stored, run, planMs), first);
+            return (await FinishAsync(stored, run, planMs, ct), first);
         }
         catch (Exception e)
         {
@@ -65,9 +76,8 @@ internal sealed class PlanTask(
         AccessContext.FindUserAsync(ct));
 
     // The run's own commit may have made the spec invalid.
-    private async Task<(BatchPlan Plan, PlanOrigin Origin)> MakePlanAsync(JobRun run, bool findsEarlier, CancellationToken ct)
+    private async Task<(BatchPlan Plan, PlanOrigin Origin)> MakePlanAsync(JobSpec spec, JobRun run, bool findsEarlier, CancellationToken ct)
     {
-        var spec = await specs.ReadAsync(run.JobId, ct);
         if (run.Restarts > 0 && await plans.FindAsync<BatchPlan>(run, "plan", ct) is { } earlier)
             return (earlier, PlanOrigin.EarlierAttempt);
         if (spec.Find<BatchPlan>() is { } admitted) return (admitted, PlanOrigin.Submission);
@@ -80,6 +90,33 @@ internal sealed class PlanTask(
             if (await plans.FindAsync<BatchPlan>(run, "plan", ct) is { } stored) return (stored, PlanOrigin.EarlierAttempt);
             throw;
         }
+    }
+
+    // Null if no plan is stored yet, because the query has failed or taken too long.
+    private async Task<(BatchPlan Stored, FirstAttempt? First)?> TryOneTaskAsync(
+        BatchPlan plan, JobRun run, PlanOrigin origin, CancellationToken ct)
+    {
+        // The request that submitted the job may have tried already.
+        if (!IsInRequest && await plans.FindAsync<BatchPlan>(run, "plan", ct) is { } earlier) return (earlier, null);
+        var isJustResolved = IsInRequest || origin == PlanOrigin.Here;
+        var result = await new OneTaskAttempt(_store, publisher.Inputs, sessions, time).TryRunAsync(plan, run, isJustResolved, ct);
+        if (result is null) return null;
+        FirstAttempt? first = null;
+        try
+        {
+            (var stored, first) = await new SmallWriter(publisher, plans, sessions, time).StoreAsync(plan, run, ct);
+            return (stored, first is null ? null : first with { Result = result });
+        }
+        finally
+        {
+            if (first is null) result.Dispose();
+        }
+    }
+
+    private async Task<BatchShape> FinishAsync(BatchPlan stored, JobRun run, long planMs, CancellationToken ct)
+    {
+        if (PlanOutline.IsNeededFor(stored)) await new PlanOutline(plans).WriteAsync(stored, run, ct);
+        return ShapeOf(stored, run, planMs);
     }
 
     private BatchShape ShapeOf(BatchPlan plan, JobRun run, long planMs)

@@ -53,6 +53,6 @@ public sealed record TaskInput(DuckDbSession Session, TaskFolder Folder)
     internal void Count(BatchFile file, LocalSlice local)
     {
         Interlocked.Add(ref _rowsRead, local.RowsFetched ?? file.Rows);
-        Interlocked.Add(ref _bytesRead, local.IsInPlace ? file.Bytes : local.BytesFetched);
+        Interlocked.Add(ref _bytesRead, local.IsInPlace ? file.Bytes : local.BytesFetched + local.BytesCached);
     }
 }

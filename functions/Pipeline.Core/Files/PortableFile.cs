@@ -24,6 +24,10 @@ internal static class PortableFile
     public static SafeFileHandle OpenReadHandle(string path, FileOptions options = FileOptions.None) =>
         SharingRetry.Open(path, () => File.OpenHandle(path, FileMode.Open, FileAccess.Read, WithAll, options));
 
+    /// <summary>Opens an existing file, which others may be writing too.</summary>
+    public static SafeFileHandle OpenWriteHandle(string path) =>
+        SharingRetry.Open(path, () => File.OpenHandle(path, FileMode.Open, FileAccess.Write, WithAll));
+
     /// <summary>Opens a text file, which is UTF-8 unless it has a byte order mark.</summary>
     public static StreamReader OpenText(string path) => new(OpenRead(path), Encoding.UTF8);
 

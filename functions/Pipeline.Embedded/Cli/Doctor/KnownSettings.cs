@@ -10,7 +10,8 @@ internal static class KnownSettings
     public static IReadOnlyList<string> Values { get; } =
     [
         "PipelineHub1", "PipelineHub2", "PipelineHub3", "PipelineHub4", "PipelineShuffleHub", "PipelineConsumerGroup", "PipelineReplayGroup",
-        "PipelineQueryCache", "PipelineEntraLookupClientId", "PipelineTaskDisk", "PipelineStreamMemory", "PipelineHostMemory",
+        "PipelineQueryCache", "PipelineTableCache",
+        "PipelineEntraLookupClientId", "PipelineTaskDisk", "PipelineStreamMemory", "PipelineHostMemory",
         "PipelineStreamScaleOut",
         "PipelineExchange", "PipelineRedisConnection", "PipelineRedisClientId", "PipelineRedisRegion",
         "PipelineUploadHub", "PipelineDefaultRole", "PipelineSignIn", "PipelineEntraRequired", "PipelineWebhookHosts", "PipelineRegion", "PipelineStuckAfter", "PipelineSpillLimit", "PipelineJobRetention", "PipelineResultRetention", "PipelineQuarantineRetention",

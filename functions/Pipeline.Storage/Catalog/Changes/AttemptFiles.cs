@@ -20,7 +20,7 @@ internal sealed class AttemptFiles(IObjectStore store, FooterReader footers, str
         {
             var logged = DatasetListing.ObjectOf(dataset, DeltaFiles.Describe(dataset, file));
             _footers.Add(logged, footer);
-            if (content is not null) _footers.Chunks.Add(logged, 0, content);
+            if (content is not null) _footers.Chunks.Add(logged, footer, content);
         }
     }
 

@@ -1,6 +1,3 @@
-using System.Buffers;
-using Microsoft.Win32.SafeHandles;
-
 namespace Pipeline.Storage;
 
 /// <summary>
@@ -9,8 +6,6 @@ namespace Pipeline.Storage;
 /// </summary>
 public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
 {
-    private const int ParallelRequests = 8;
-
     /// <summary>The databases; null without a connector.</summary>
     internal IDatabases? Databases { get; init; }
 
@@ -65,9 +60,11 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         var local = Path.Combine(partition.FullName, $"{Guid.NewGuid():N}{DatasetFolders.Extension}");
         try
         {
-            var fetched = await DownloadAsync(file, footer, slice, rowGroups, local, ct);
+            var downloader = new ChunkDownloader(store, footers.Chunks, file, footer);
+            var (fetched, cached) = await downloader.DownloadAsync(slice, rowGroups, local, ct);
             return new LocalSlice(local, Rows: null, IsInPlace: false, fetched)
             {
+                BytesCached = cached,
                 Columns = footer.Columns,
                 RowGroups = footer.RowGroups,
                 Deleted = Renumber(deleted, footer, rowGroups),
@@ -75,6 +72,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         }
         catch (IOException e) when (StorageFullException.IsDiskFull(e))
         {
+            footers.Chunks.Evict("");
             throw new StorageFullException($"A task's part of '{slice.Path}'", $"the disk of '{folder.Path}'", e);
         }
     }
@@ -122,73 +120,6 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         await store.FindAsync(slice.Container, slice.Path, ct) is { } file && file.Is(slice.ETag)
             ? file
             : throw ConditionFailedException.ChangedDuringJob(slice.Container, slice.Path);
-
-    private async Task<long> DownloadAsync(
-        ObjectInfo file, ParquetFooter footer, ParquetSlice slice, List<int> rowGroups, string local, CancellationToken ct)
-    {
-        var columns = Columns(slice, footer);
-        var cache = slice.Cacheable is null ? null : footers.Chunks;
-        var needed = rowGroups.SelectMany(g => footer.RowGroups[g].Chunks.Where((_, column) => columns.Contains(column))).SelectMany(c => c.Ranges);
-        using var handle = PortableFile.CreateSparse(local);
-        var missing = RangePlanner.Join(cache is null ? needed : await CopyCachedAsync(cache, file, needed, handle, ct), maxGap: 0);
-        var ranges = RangePlanner.Plan(missing);
-        var footerAt = file.Length - footer.Length;
-        var newFooter = FooterSlicer.Slice(footer.Bytes.Span, rowGroups, rowGroups.Sum(g => footer.RowGroups[g].Rows));
-        await RandomAccess.WriteAsync(handle, "PAR1"u8.ToArray(), 0, ct);
-        await RandomAccess.WriteAsync(handle, newFooter, footerAt, ct);
-        await Parallel.ForEachAsync(ranges, new ParallelOptions { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = ct },
-            async (range, token) => await CopyAsync(file, range, missing, handle, cache, token));
-        return ranges.Sum(r => r.Length);
-    }
-
-    // Returns the ranges that are not cached.
-    private async Task<List<ByteRange>> CopyCachedAsync(
-        ChunkCache cache, ObjectInfo file, IEnumerable<ByteRange> needed, SafeFileHandle to, CancellationToken ct)
-    {
-        // The store checks grants and policies when a file is read, and this may read none.
-        if (IGuardedStore.Of(store) is { } guard) await guard.EnsureReadableAsync(file.Container, file.Path, ct);
-        var missing = new List<ByteRange>();
-        foreach (var range in needed.Where(range => range.Length > 0))
-        {
-            if (cache.Find(file, range) is { } parts) RandomAccess.Write(to, parts, range.Offset);
-            else missing.Add(range);
-        }
-
-        return missing;
-    }
-
-    // The gaps that a request includes stay holes on the disk: they can be many times as large as what the task was sized by.
-    private async Task CopyAsync(
-        ObjectInfo file, ByteRange range, List<ByteRange> needed, SafeFileHandle to, ChunkCache? cache, CancellationToken ct)
-    {
-        var buffer = ArrayPool<byte>.Shared.Rent((int)range.Length);
-        try
-        {
-            var bytes = buffer.AsMemory(0, (int)range.Length);
-            var read = await store.ReadRangeAsync(file.Container, file.Path, range.Offset, bytes, FileVersion.ETagOf(file.ETag), ct);
-            if (read < bytes.Length) throw ConditionFailedException.ChangedDuringJob(file.Container, file.Path);
-            foreach (var part in needed.Where(part => part.Offset < range.End && part.End > range.Offset))
-            {
-                var (first, end) = (Math.Max(part.Offset, range.Offset), Math.Min(part.End, range.End));
-                await RandomAccess.WriteAsync(to, bytes.Slice((int)(first - range.Offset), (int)(end - first)), first, ct);
-            }
-
-            cache?.Add(file, range.Offset, bytes.Span);
-        }
-        catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException)
-        {
-            throw ConditionFailedException.ChangedDuringJob(file.Container, file.Path, e);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
-
-    private static HashSet<int> Columns(ParquetSlice slice, ParquetFooter footer) =>
-    [
-        .. footer.Columns.Index().IntersectBy(slice.Columns, c => c.Item.Name, StringComparer.OrdinalIgnoreCase).Select(c => c.Index),
-    ];
 
     // A copy has the chosen row groups alone, and counts its rows from the first of them.
     private static List<long>? Renumber(IReadOnlyList<long>? rows, ParquetFooter footer, List<int> rowGroups)

@@ -14,7 +14,7 @@ public sealed class FooterReader : IDisposable
     private readonly IObjectStore _store;
     private readonly MemoryCache _cache;
 
-    // This bounds how long memory has values that were deleted or erased, as for the results of queries.
+    // This bounds how long an instance has values that were deleted or erased, as for the results of queries.
     private static readonly TimeSpan s_lifetime = TimeSpan.FromHours(1);
 
     private readonly ITimer? _expiry;
@@ -24,7 +24,7 @@ public sealed class FooterReader : IDisposable
     {
         ArgumentNullException.ThrowIfNull(store);
         (_store, _cache) = (store, new MemoryCache(new MemoryCacheOptions { SizeLimit = CacheBytes }));
-        Chunks = InstanceMemory.Shared.Track(new ChunkCache(ChunkCache.DefaultBytes));
+        Chunks = new ChunkCache(ChunkCache.DefaultBytes);
     }
 
     private FooterReader(IObjectStore store, FooterReader shared) => (_store, _cache, Chunks) = (store, shared._cache, shared.Chunks);
@@ -88,6 +88,7 @@ public sealed class FooterReader : IDisposable
     {
         _expiry?.Dispose();
         _cache.Dispose();
+        Chunks.Dispose();
     }
 
     private void Expire()

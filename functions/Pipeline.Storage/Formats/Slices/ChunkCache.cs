@@ -1,60 +1,83 @@
 namespace Pipeline.Storage;
 
-/// <summary>The ranges of tables' files that this instance has fetched or written most recently, in memory.</summary>
+/// <summary>The column chunks of tables' files that this instance has fetched or written most recently, on its disk.</summary>
 /// <remarks>
-/// A file that a log names never changes, so no entry becomes wrong. But it may outlive a file that an erasure has deleted, so only a
-/// reader whose version of the table has just been resolved may use the cache.
+/// Each file has a sparse copy with its footer. A reader gets a hard link to that, so an eviction never disturbs it. A file that a log
+/// names never changes, so no entry becomes wrong. But it may outlive a file that an erasure has deleted, so a reader must have just
+/// resolved its version of the table, or must check that the file exists.
 /// </remarks>
-internal sealed class ChunkCache(long maxBytes) : IMemoryHolder
+/// <param name="maxBytes">The most disk space that the copies take; 0 turns the cache off.</param>
+internal sealed class ChunkCache(long maxBytes) : IDisposable
 {
     public const long DefaultBytes = 64 << 20;
 
-    // Tasks need the memory more than queries need the cache.
-    private const int DivisorBesideTasks = 4;
-    private const int BytesPerEntry = 300;
+    // A larger read would evict most of what others can use.
+    private const int MinReadsThatFit = 4;
+    private const int BytesPerCopy = 8 << 10;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<ObjectInfo, CachedFile> _files = [];
+    private readonly Dictionary<ObjectInfo, LinkedListNode<CachedFile>> _copies = [];
     private readonly LinkedList<CachedFile> _byLastUse = [];
+    private TaskFolder? _folder;
     private long _bytes;
-    private int _tasks;
 
-    /// <summary>The memory that it uses.</summary>
+    /// <summary>The disk space that it uses.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    private long Limit => _tasks > 0 ? maxBytes / DivisorBesideTasks : maxBytes;
+    /// <summary>Whether a read of so many bytes of a file should use the cache.</summary>
+    public bool Admits(long bytes) => maxBytes > 0 && bytes <= maxBytes / MinReadsThatFit;
 
-    /// <summary>The bytes of a range, in their order; null unless all of them are cached.</summary>
-    public List<ReadOnlyMemory<byte>>? Find(ObjectInfo file, ByteRange range)
+    /// <summary>Makes a path a link to the copy of a file, which is created without chunks if there is none.</summary>
+    /// <returns>Null if the disk has no room or no hard links.</returns>
+    public CachedFile? TryLink(ObjectInfo file, ParquetFooter footer, string path)
     {
         lock (_gate)
         {
-            if (!_files.TryGetValue(file, out var cached)) return null;
-            var parts = new List<ReadOnlyMemory<byte>>();
-            for (var offset = range.Offset; offset < range.End; offset += parts[^1].Length)
+            try
             {
-                if (cached.From(offset) is not { } rest) return null;
-                parts.Add(rest[..(int)Math.Min(rest.Length, range.End - offset)]);
+                var node = _copies.GetValueOrDefault(file) ?? Create(file, footer);
+                _byLastUse.Remove(node);
+                _byLastUse.AddLast(node);
+                File.CreateHardLink(path, node.Value.Path);
+                return node.Value;
             }
-
-            Touch(cached);
-            return parts;
+            catch (Exception e) when (IsDiskError(e))
+            {
+                Dispose();
+                return null;
+            }
         }
     }
 
-    /// <summary>Stores a copy of a range, and evicts the files that were used least recently.</summary>
-    public void Add(ObjectInfo file, long offset, ReadOnlySpan<byte> content)
+    /// <summary>Records that ranges have been written to a copy, and evicts the copies that were used least recently.</summary>
+    public void Add(CachedFile copy, IEnumerable<ByteRange> written)
     {
-        var copy = content.ToArray();
         lock (_gate)
         {
-            if (!_files.TryGetValue(file, out var cached)) _files[file] = cached = new CachedFile(file);
-            // Concurrent queries fetch the same ranges.
-            if (cached.From(offset)?.Length >= copy.Length) return;
-            cached.Ranges.Add((offset, copy));
-            _bytes += copy.Length + BytesPerEntry;
-            Touch(cached);
-            Trim();
+            var before = copy.Bytes;
+            copy.Add(written);
+            if (_copies.GetValueOrDefault(copy.File)?.Value == copy) _bytes += copy.Bytes - before;
+            while (_bytes > maxBytes) Remove(_byLastUse.First!.Value);
+        }
+    }
+
+    /// <summary>Stores a whole file, unless the disk has no room.</summary>
+    public void Add(ObjectInfo file, ParquetFooter footer, ReadOnlySpan<byte> content)
+    {
+        if (!Admits(content.Length)) return;
+        var chunks = new ByteRange(0, file.Length - footer.Length);
+        lock (_gate)
+        {
+            try
+            {
+                var copy = (_copies.GetValueOrDefault(file) ?? Create(file, footer)).Value;
+                using (var handle = PortableFile.OpenWriteHandle(copy.Path)) RandomAccess.Write(handle, content[..(int)chunks.Length], 0);
+                Add(copy, [chunks]);
+            }
+            catch (Exception e) when (IsDiskError(e))
+            {
+                Dispose();
+            }
         }
     }
 
@@ -63,71 +86,47 @@ internal sealed class ChunkCache(long maxBytes) : IMemoryHolder
     {
         lock (_gate)
         {
-            foreach (var cached in _byLastUse.Where(one => one.File.Path.StartsWith(prefix, StringComparison.Ordinal)).ToList())
-                Remove(cached);
+            foreach (var copy in _byLastUse.Where(one => one.File.Path.StartsWith(prefix, StringComparison.Ordinal)).ToList())
+                Remove(copy);
         }
     }
 
-    public void Shrink() => Evict("");
-
-    /// <summary>Leaves most of its memory to a task while that runs.</summary>
-    public async Task<T> YieldToAsync<T>(Func<Task<T>> task)
-    {
-        CountTasks(1);
-        try
-        {
-            return await task();
-        }
-        finally
-        {
-            CountTasks(-1);
-        }
-    }
-
-    private void CountTasks(int change)
+    /// <summary>Deletes all copies. A later use starts with an empty cache.</summary>
+    public void Dispose()
     {
         lock (_gate)
         {
-            _tasks += change;
-            Trim();
+            _copies.Clear();
+            _byLastUse.Clear();
+            _folder?.Dispose();
+            (_folder, _bytes) = (null, 0);
         }
     }
 
-    private void Touch(CachedFile cached)
+    // Some systems also tidy up their temporary folder by themselves.
+    private static bool IsDiskError(Exception e) => e is IOException or UnauthorizedAccessException or StorageFullException;
+
+    private LinkedListNode<CachedFile> Create(ObjectInfo file, ParquetFooter footer)
     {
-        if (cached.Node.List is not null) _byLastUse.Remove(cached.Node);
-        _byLastUse.AddLast(cached.Node);
+        _folder ??= TaskFolder.Create();
+        var copy = new CachedFile(file, _folder.File(Guid.NewGuid().ToString("N")), BytesPerCopy + footer.Length);
+        SparseParquet.Create(copy.Path, file, footer, [.. Enumerable.Range(0, footer.RowGroups.Count)]).Dispose();
+        _bytes += copy.Bytes;
+        return _copies[file] = _byLastUse.AddLast(copy);
     }
 
-    private void Trim()
+    private void Remove(CachedFile copy)
     {
-        while (_bytes > Limit) Remove(_byLastUse.First!.Value);
-    }
-
-    private void Remove(CachedFile cached)
-    {
-        _byLastUse.Remove(cached.Node);
-        _files.Remove(cached.File);
-        _bytes -= cached.Ranges.Sum(range => (long)range.Content.Length + BytesPerEntry);
-    }
-
-    private sealed class CachedFile(ObjectInfo file)
-    {
-        public ObjectInfo File => file;
-
-        public LinkedListNode<CachedFile> Node => field ??= new(this);
-
-        public List<(long Offset, byte[] Content)> Ranges { get; } = [];
-
-        // The rest of a range that has the byte at an offset; null if none has it.
-        public ReadOnlyMemory<byte>? From(long offset)
+        _copies.Remove(copy.File, out var node);
+        _byLastUse.Remove(node!);
+        _bytes -= copy.Bytes;
+        try
         {
-            foreach (var (start, content) in Ranges)
-            {
-                if (start <= offset && offset < start + content.Length) return content.AsMemory((int)(offset - start));
-            }
-
-            return null;
+            PortableFile.Delete(copy.Path);
+        }
+        catch (Exception e) when (IsDiskError(e))
+        {
+            // Its folder is gone, or another program has it open (Windows). Then it goes with the folder.
         }
     }
 }

@@ -14,6 +14,9 @@ namespace Pipeline.Storage;
 /// <param name="BytesFetched">How many bytes came over the network; 0 where the file is read in place.</param>
 public sealed record LocalSlice(string Path, IReadOnlyList<RowRange>? Rows, bool IsInPlace, long BytesFetched)
 {
+    /// <summary>How many bytes came from the <see cref="ChunkCache"/>.</summary>
+    internal long BytesCached { get; init; }
+
     /// <summary>The columns that the file has.</summary>
     internal IReadOnlyList<DatasetColumn> Columns { get; init; } = [];
 

@@ -15,8 +15,11 @@ public sealed record ParquetSlice(
     /// <summary>The share of a database range that is read. Its rows have no stable positions by which a task could pick them.</summary>
     internal (int Number, int Of) Part { get; init; } = (0, 1);
 
-    /// <summary>The file as its log has it, for a reader that may use the <see cref="ChunkCache"/>; null for others.</summary>
+    /// <summary>The file as its log has it, if its table has just been resolved. It may then be read from the cache.</summary>
     internal ObjectInfo? Cacheable { get; init; }
+
+    /// <summary>Whether it may be read from the <see cref="ChunkCache"/> after a check that no erasure has deleted its file.</summary>
+    internal bool UsesCacheIfPresent { get; init; }
 }
 
 /// <summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using Microsoft.Azure.Functions.Worker;
@@ -88,9 +89,10 @@ internal sealed class RemoteApp(SimulatedStorage store) : IAsyncDisposable
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 }
 
-/// <summary>A clock that has the real time of day, but on which no time elapses unless a test says so, and no timer fires.</summary>
+/// <summary>A clock that has the real time of day, but on which no time elapses and no timer fires unless a test says so.</summary>
 internal sealed class StillClock : TimeProvider
 {
+    private readonly ConcurrentDictionary<TimeSpan, Action> _timers = new();
     private long _ticks;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
@@ -100,6 +102,12 @@ internal sealed class StillClock : TimeProvider
     // No two moments are equal.
     public override long GetTimestamp() => Interlocked.Increment(ref _ticks);
 
-    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        base.CreateTimer(_ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    /// <summary>Fires the last timer that was set to this time.</summary>
+    public void Expire(TimeSpan dueTime) => _timers[dueTime]();
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        _timers[dueTime] = () => callback(state);
+        return base.CreateTimer(_ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
 }
