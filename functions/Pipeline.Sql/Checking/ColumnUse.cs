@@ -18,7 +18,9 @@ internal static class ColumnUse
     {
         var all = table.Columns.Select(c => c.Name).ToList();
         var everything = query.Everything().ToList();
-        var relations = everything.Where(n => !n.IsExpression())
+        var sources = SourceNames(table, everything);
+        // A reference to a whole row of another table has no column of this one.
+        var relations = everything.Where(n => !n.IsExpression() && (n.Type() != "BASE_TABLE" || sources.Contains(n.Text("table_name"))))
             .SelectMany(n => new[] { n.Text("alias"), n.Text("table_name") })
             .Where(n => n.Length > 0).ToHashSet(StringComparer.OrdinalIgnoreCase);
         if (everything.Exists(n => MayUseUnnamedColumns(n, relations))
@@ -81,12 +83,16 @@ internal static class ColumnUse
     private static bool MayShiftColumns(JsonObject node, TableSchema table, List<JsonObject> query)
     {
         if (node.Type() != "SET_OPERATION_NODE") return false;
-        var names = query.SelectMany(n => n.Object("cte_map")?.Objects("map") ?? []).Select(cte => cte.Text("key")).Append(table.Name)
-            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var names = SourceNames(table, query);
         var sides = node.Objects("children").Where(side => side.Everything().Any(IsStar)
             && side.Everything().Any(n => n.Type() == "BASE_TABLE" && names.Contains(n.Text("table_name")))).ToList();
         return sides.Count > 1 && !sides.TrueForAll(side => SelectsOnlyStarOf(side, sides[0].Object("from_table")?.Text("table_name")));
     }
+
+    // The names in a FROM clause that may have a table's columns: its own, and those of all CTEs.
+    private static HashSet<string> SourceNames(TableSchema table, List<JsonObject> query) =>
+        query.SelectMany(n => n.Object("cte_map")?.Objects("map") ?? []).Select(cte => cte.Text("key")).Append(table.Name)
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     private static bool SelectsOnlyStarOf(JsonObject select, string? table) =>
         select.Object("from_table") is { } from && from.Type() == "BASE_TABLE" && from.Text("table_name") == table

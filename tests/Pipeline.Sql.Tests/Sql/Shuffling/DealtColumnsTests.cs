@@ -37,6 +37,19 @@ public sealed class DealtColumnsTests
     }
 
     [Theory]
+    [InlineData("select u, sum(v) from (select u.a as u, t.v from t join u using (k)) group by u", "t k v a; u k v a b")]
+    [InlineData("select x from t join u x using (k)", "t k; u k v a b")]
+    [InlineData("with c as (from t) select c from c join u using (k)", "t k v a b; u k v a b")]
+    [InlineData("with u as (from t) select x from u x", "t k v a b; u k v a b")]
+    [InlineData("select s from (from t) s", "t k v a b")]
+    public async Task Plan_NameOfARelationAsAColumn_ReadsAllColumnsOnlyOfTablesThatItMayBeARowOf(string sql, string read)
+    {
+        var plan = await new QueryPlanner().PlanAsync(sql, [Table("t"), Table("u")], null, default);
+
+        Assert.Equal(read, string.Join("; ", plan.Reads.Select(r => $"{r.Table} {string.Join(' ', r.Columns)}")));
+    }
+
+    [Theory]
     [InlineData("", 0)]
     [InlineData("where u.v > 0", 1)]
     public async Task Plan_TaskReadsSeveralTablesWhole_HasAStageOnlyForOneThatItFilters(string filter, int derived)
