@@ -20,6 +20,12 @@ public sealed record BatchShape(
     bool Shuffles = false,
     bool Races = false)
 {
+    /// <summary>
+    /// How many sub-orchestrations share a wide stage at least, in even parts; 0 where they follow each other without waiting for a queue.
+    /// </summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int MinChunks { get; init; }
+
     /// <summary>The outcome of the final task, if the activity that planned has run that too; otherwise null.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal BatchOutcome? Outcome { get; init; }

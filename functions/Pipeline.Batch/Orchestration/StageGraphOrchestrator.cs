@@ -125,13 +125,17 @@ internal sealed class StageGraphOrchestrator(
         if (tasks <= Width) return BatchOrchestrator.RunTasksAsync(context, all, shared, Overtaken, start => InSlotsAsync(1, start, done));
         // Each chunk makes its own claim.
         _ = shared.ReleaseAsync();
-        var atOnce = (parallel + Width - 1) / Width;
-        return BatchOrchestrator.FanOutAsync((tasks + Width - 1) / Width, atOnce, i =>
+        var atOnce = Math.Max((parallel + Width - 1) / Width, shape.MinChunks);
+        var chunks = (tasks + Width - 1) / Width;
+        if (shape.MinChunks > 0) chunks = (chunks + atOnce - 1) / atOnce * atOnce;
+        return BatchOrchestrator.FanOutAsync(chunks, atOnce, i =>
         {
+            var (start, count) =
+                shape.MinChunks > 0 ? TaskPacking.ShareOf(tasks, i, chunks) : (i * Width, Math.Min(Width, tasks - (i * Width)));
             var chunk = all with
             {
-                First = first with { Index = first.Index + (i * Width) },
-                Count = Math.Min(Width, tasks - (i * Width)),
+                First = first with { Index = first.Index + start },
+                Count = count,
                 Parallel = Math.Max(1, parallel / atOnce),
                 Share = shared.Share,
                 FirstWindow = i < atOnce ? shared.FirstWindow / atOnce : 0,

@@ -11,6 +11,11 @@ internal sealed class PlanTask(
     // A custom status may have 16 KB.
     private const int MaxStagesShown = 50;
 
+    // Several sub-orchestrations start tasks faster than one, as far as the task hub has partitions. Each needs enough tasks at a time
+    // to balance slow ones.
+    private const int HubPartitions = 8;
+    private const int MinTasksPerChunk = 16;
+
     private readonly IObjectStore _store = publisher.Store;
     private readonly DatasetCatalog _catalog = publisher.Datasets.ForStatement();
 
@@ -128,9 +133,13 @@ internal sealed class PlanTask(
             Probes = StageBundles.ProbesOf(plan, index),
             ReadsOutline = stage is BlockStage or SortStage && PlanOutline.IsNeededFor(plan),
         });
+        var isRemote = _store.LocalPath(JobFiles.Container, JobFiles.Spec(run.JobId)) is null;
         return new BatchShape(
             [.. stages], plan.Options.ParallelTasks, planMs, Plan: shown.Count <= MaxStagesShown ? shown : null,
             Shuffles: plan.Stages.Count > 0 || plan.Output is not null,
-            Races: _store.LocalPath(JobFiles.Container, JobFiles.Spec(run.JobId)) is null);
+            Races: isRemote)
+        {
+            MinChunks = isRemote ? Math.Clamp(plan.Options.ParallelTasks / MinTasksPerChunk, 1, HubPartitions) : 0,
+        };
     }
 }

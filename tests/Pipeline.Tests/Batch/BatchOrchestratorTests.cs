@@ -243,6 +243,31 @@ public class BatchOrchestratorTests
         Assert.Equal(600 + 19 + 1, output.Statistics["tasks"]);
     }
 
+    [Theory]
+    [InlineData(300, 4, 75)]
+    [InlineData(1_100, 8, 138)]
+    public async Task Run_WideFanOutOnASharedTaskHub_KeepsSeveralEvenSubOrchestrationsRunning(int tasks, int chunks, int maxCount)
+    {
+        Plan(new BatchShape([new BatchShapeStage("t", tasks, false)], 64, 1) { MinChunks = 4 });
+        Tasks(_ => new TaskReport());
+        var started = new TaskCompletionSource();
+        _context.Setup(c => c.CallSubOrchestratorAsync<TaskReport>(It.IsAny<TaskName>(), It.IsAny<object>(), It.IsAny<TaskOptions>()))
+            .Returns(async (TaskName name, object input, TaskOptions _) =>
+            {
+                _calls.Add((name.Name, input));
+                // None runs a task before four have started.
+                if (Called<BatchChunk>("BatchChunk").Count() == 4) started.SetResult();
+                await started.Task;
+                return await BatchOrchestrator.RunChunkAsync(_context.Object, (BatchChunk)input);
+            });
+
+        await RunAsync();
+
+        Assert.Equal(chunks, Called<BatchChunk>("BatchChunk").Count());
+        Assert.All(Called<BatchChunk>("BatchChunk"), chunk => Assert.True(chunk.Parallel == 16 && maxCount - chunk.Count is 0 or 1));
+        Assert.Equal(Enumerable.Range(0, tasks), Called<BatchTaskRef>("RunStageTask").Select(t => t.Index).Order());
+    }
+
     [Fact]
     public async Task Run_TaskWithAnIncurableError_FailsWithItAndStartsNoMore()
     {
