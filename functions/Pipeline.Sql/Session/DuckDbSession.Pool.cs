@@ -65,6 +65,13 @@ public sealed partial class DuckDbSession
         return ReadParquet([path]);
     }
 
+    /// <summary>The path of a file of any format as SQL, for a query of our own. On another file system, the file is copied.</summary>
+    internal string PathOf(string file)
+    {
+        Connect();
+        return Locate(file);
+    }
+
     private DuckDBConnection Connect()
     {
         if (_connection is not null) return _connection;

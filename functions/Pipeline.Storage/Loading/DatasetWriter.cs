@@ -223,7 +223,8 @@ public sealed class DatasetWriter(
         if (DatasetFolders.IsTableFile(path) && (await relations.ProbeAsync(dataset, ct)).MayFollowAnotherTable)
             await listing.Log.Copies.UnpinAsync(dataset, new HashSet<string> { path }, ct);
         return await relations.Names.CreateAsync(
-            dataset, () => store.WriteAsync(DatasetFolders.Container, path, content, condition, ct), ct);
+            dataset, () => store.WriteAsync(DatasetFolders.Container, path, content, condition, ct), ct,
+            isStaged: DatasetFolders.IsTableFile(path));
     }
 
     private async Task<ObjectInfo> WriteRawAsync(string target, FileStream file, string? overwrites, CancellationToken ct)

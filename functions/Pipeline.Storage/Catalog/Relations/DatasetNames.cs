@@ -35,14 +35,7 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
     }
 
     /// <summary>Whether a table, a view or a folder has exactly this name.</summary>
-    public async Task<bool> ExistsAsync(string name, CancellationToken ct)
-    {
-        if (!ObjectName.IsSegment(name)) return false;
-        var probe = await (relations?.ProbeAsync(name, ct) ?? RelationProbe.ReadAsync(store, name, ct));
-        if (probe.IsOnlyReserved) return false;
-        return probe.HasLog || probe.ViewFile is not null
-            || (probe.HasObjects && await OnceAsync(name, nameof(IsTakenByFilesAsync), () => IsTakenByFilesAsync(name, ct)));
-    }
+    public Task<bool> ExistsAsync(string name, CancellationToken ct) => ExistsAsync(name, countsFiles: true, ct);
 
     /// <summary>The stored names that differ from a name only by case. A statement asks this early for a name that it creates.</summary>
     public Task<List<string>> OtherSpellingsOnceAsync(string name, CancellationToken ct) =>
@@ -52,11 +45,17 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
     /// Runs a write that may create a name, while nobody can create it in another case. Each creator stores a claim and then looks for
     /// those of others, so of two at least one sees the other. It withdraws and tries again, and then finds the other's dataset.
     /// </summary>
+    /// <param name="name">The name.</param>
+    /// <param name="write">The write.</param>
+    /// <param name="ct">Stops the work.</param>
+    /// <param name="isStaged">
+    /// Whether it writes a file that waits for a commit. Thousands may wait beside it, so their folder is listed only if that matters.
+    /// </param>
     /// <exception cref="StorageException">The name exists, or is being created, in another case.</exception>
-    public async Task<T> CreateAsync<T>(string name, Func<Task<T>> write, CancellationToken ct)
+    public async Task<T> CreateAsync<T>(string name, Func<Task<T>> write, CancellationToken ct, bool isStaged = false)
     {
         ObjectName.CheckSegment(name);
-        if (await ExistsAsync(name, ct)) return await write();
+        if (await ExistsAsync(name, countsFiles: !isStaged, ct)) return await write();
         // Without a slash, a claim belongs to no dataset.
         var anySpelling = $".claim-{Hash(name.ToUpperInvariant())}-";
         var thisSpelling = $"{anySpelling}{Hash(name)}-";
@@ -68,7 +67,9 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
             {
                 // In this order: a rival withdraws its claim only after it has created its name.
                 var claims = await LiveClaimsAsync(anySpelling, claim.LastModified, ct);
-                EnsureNoOtherSpelling(name, await OtherSpellingsAsync(name, ct));
+                var others = await OtherSpellingsAsync(name, ct);
+                if (isStaged && others.Count > 0 && await ExistsAsync(name, ct)) return await write();
+                EnsureNoOtherSpelling(name, others);
                 if (claims.TrueForAll(other => other.StartsWith(thisSpelling, StringComparison.Ordinal))) return await write();
             }
             finally
@@ -81,6 +82,15 @@ internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relation
         }
 
         throw new StorageException($"A dataset whose name differs from '{name}' only by case is being created. Choose another name.");
+    }
+
+    private async Task<bool> ExistsAsync(string name, bool countsFiles, CancellationToken ct)
+    {
+        if (!ObjectName.IsSegment(name)) return false;
+        var probe = await (relations?.ProbeAsync(name, ct) ?? RelationProbe.ReadAsync(store, name, ct));
+        if (probe.IsOnlyReserved) return false;
+        if (probe.HasLog || probe.ViewFile is not null) return true;
+        return countsFiles && probe.HasObjects && await OnceAsync(name, nameof(IsTakenByFilesAsync), () => IsTakenByFilesAsync(name, ct));
     }
 
     private Task<T> OnceAsync<T>(string name, string question, Func<Task<T>> ask) => relations?.OnceAsync(name, question, ask) ?? ask();

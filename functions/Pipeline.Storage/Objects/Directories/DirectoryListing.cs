@@ -1,18 +1,27 @@
+using System.IO.Enumeration;
+
 namespace Pipeline.Storage;
 
 /// <summary>The files below a directory in ordinal order of their paths, as Blob storage lists them.</summary>
 internal static class DirectoryListing
 {
+    private static readonly EnumerationOptions s_everything = new() { AttributesToSkip = 0, IgnoreInaccessible = false };
+
     /// <summary>Lists the files whose path below a directory, with '/' between its segments, starts with a prefix.</summary>
-    public static IEnumerable<(string Path, FileInfo File)> Files(string directory, string prefix, CancellationToken ct)
+    /// <param name="directory">The directory.</param>
+    /// <param name="prefix">The prefix.</param>
+    /// <param name="ct">Stops the listing.</param>
+    /// <param name="isSorted">False for any order, in which the first file of a large folder comes at once.</param>
+    public static IEnumerable<(string Path, FileInfo File)> Files(
+        string directory, string prefix, CancellationToken ct, bool isSorted = true)
     {
         var folder = prefix[..(prefix.LastIndexOf('/') + 1)];
-        return Walk(new DirectoryInfo(Path.Combine(directory, folder)), folder, prefix, [], ct);
+        return Walk(new DirectoryInfo(Path.Combine(directory, folder)), folder, prefix, [], isSorted, ct);
     }
 
     /// <summary>The names of the folders in a directory that start with a prefix.</summary>
     public static List<string> Folders(string directory, string prefix) =>
-        [.. Entries(new DirectoryInfo(directory)).Select(found => found.Entry).OfType<DirectoryInfo>().Select(folder => folder.Name)
+        [.. KeysOf(new DirectoryInfo(directory)).Where(key => key.EndsWith('/')).Order(StringComparer.Ordinal).Select(key => key[..^1])
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
 
     /// <summary>The names of a folder's files and folders; none if it does not exist.</summary>
@@ -29,16 +38,18 @@ internal static class DirectoryListing
     }
 
     private static IEnumerable<(string Path, FileInfo File)> Walk(
-        DirectoryInfo directory, string path, string prefix, HashSet<string> links, CancellationToken ct)
+        DirectoryInfo directory, string path, string prefix, HashSet<string> links, bool isSorted, CancellationToken ct)
     {
         Nesting.EnsureStack();
-        foreach (var (key, entry) in Entries(directory))
+        var keys = KeysOf(directory);
+        foreach (var key in isSorted ? keys.Order(StringComparer.Ordinal) : keys)
         {
             ct.ThrowIfCancellationRequested();
             var entryPath = path + key;
-            if (entry is FileInfo file)
+            if (!key.EndsWith('/'))
             {
-                if (entryPath.StartsWith(prefix, StringComparison.Ordinal)) yield return (entryPath, file);
+                if (entryPath.StartsWith(prefix, StringComparison.Ordinal))
+                    yield return (entryPath, new FileInfo(Path.Join(directory.FullName, key)));
                 continue;
             }
 
@@ -46,26 +57,26 @@ internal static class DirectoryListing
                 continue;
 
             // A linked folder counts as its target's content, but a link back up must not be followed round and round.
+            var entry = new DirectoryInfo(Path.Join(directory.FullName, key.AsSpan(..^1)));
             var target = entry.LinkTarget is null ? null : entry.ResolveLinkTarget(returnFinalTarget: true)?.FullName;
             if (target is not null && !links.Add(target)) continue;
-            foreach (var found in Walk((DirectoryInfo)entry, entryPath, prefix, links, ct)) yield return found;
+            foreach (var found in Walk(entry, entryPath, prefix, links, isSorted, ct)) yield return found;
             if (target is not null) links.Remove(target);
         }
     }
 
     // A folder sorts as its name with the '/' that all paths below it have: "a.txt", "a/x", "a0".
-    private static List<(string Key, FileSystemInfo Entry)> Entries(DirectoryInfo directory)
+    // This reads only the folder, and not the attributes of each file.
+    private static IEnumerable<string> KeysOf(DirectoryInfo directory)
     {
         try
         {
-            return directory.EnumerateFileSystemInfos()
-                .Select(entry => (Key: entry is DirectoryInfo ? entry.Name + "/" : entry.Name, Entry: entry))
-                .OrderBy(entry => entry.Key, StringComparer.Ordinal)
-                .ToList();
+            return new FileSystemEnumerable<string>(
+                directory.FullName, (ref entry) => string.Concat(entry.FileName, entry.IsDirectory ? "/" : ""), s_everything);
         }
         catch (IOException e) when (IsMissing(e, directory.FullName))
         {
-            return [];
+            return Enumerable.Empty<string>();
         }
     }
 

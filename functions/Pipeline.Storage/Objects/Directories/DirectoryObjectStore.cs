@@ -66,11 +66,14 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
     }
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct)
+    public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct) =>
+        ListAsync(container, prefix, isSorted: true, ct);
+
+    private IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, bool isSorted, CancellationToken ct)
     {
         ObjectName.CheckContainer(container);
         if (!IsForeign(container, prefix is [.. var folder, '/'] ? folder : prefix)) ObjectName.CheckPrefix(prefix);
-        return List(container, prefix, ct).ToAsyncEnumerable();
+        return List(container, prefix, isSorted, ct).ToAsyncEnumerable();
     }
 
     /// <inheritdoc/>
@@ -201,7 +204,7 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
     }
 
     Task<bool> IFolderStore.HasObjectsAsync(string container, string folder, CancellationToken ct) =>
-        ListAsync(container, folder, ct).AnyAsync(ct).AsTask();
+        ListAsync(container, folder, isSorted: false, ct).AnyAsync(ct).AsTask();
 
     async Task<bool> ICopyingStore.TryCopyAsync(string container, string source, string target, CancellationToken ct)
     {
@@ -214,11 +217,11 @@ public sealed class DirectoryObjectStore : IObjectStore, IFolderStore, ICopyingS
         return true;
     }
 
-    private IEnumerable<ObjectInfo> List(string container, string prefix, CancellationToken ct)
+    private IEnumerable<ObjectInfo> List(string container, string prefix, bool isSorted, CancellationToken ct)
     {
         EnsureThere(container, prefix);
         if (FindConflict(container, prefix[..(prefix.LastIndexOf('/') + 1)]) is not null) yield break;
-        using var files = DirectoryListing.Files(FolderOf(container), prefix, ct).GetEnumerator();
+        using var files = DirectoryListing.Files(FolderOf(container), prefix, ct, isSorted).GetEnumerator();
         while (true)
         {
             try

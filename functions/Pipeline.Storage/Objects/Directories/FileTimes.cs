@@ -20,7 +20,8 @@ internal static class FileTimes
             foreach (var (path, file) in new DirectoryInfo(root).EnumerateDirectories().Where(container => !container.Name.StartsWith('.'))
                 .SelectMany(container => DirectoryListing.Files(container.FullName, "", CancellationToken.None).Select(found => ($"{container.Name}/{found.Path}", found.File))))
             {
-                if (file.LinkTarget is null) writer.WriteLine($"{Text(file.LastWriteTimeUtc.Ticks)} {Text(file.Length)} {path}");
+                if (file is { Exists: true, LinkTarget: null })
+                    writer.WriteLine($"{Text(file.LastWriteTimeUtc.Ticks)} {Text(file.Length)} {path}");
             }
         }
 

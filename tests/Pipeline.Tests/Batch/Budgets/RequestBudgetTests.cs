@@ -165,6 +165,21 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     }
 
     [Fact]
+    public async Task Upload_OfManyFilesToANewTable_DoesNotListThoseThatWaitForTheCommit()
+    {
+        const string Upload = "upload=0123456789ab";
+        for (var i = 0; i < 30; i++) await _app.RunAsync($"PUT datasets/many/files/{i}.csv?{Upload} a,b\n{i},x\n");
+
+        var requests = await _app.RequestsOfAsync($"PUT datasets/many/files/last.csv?{Upload} a,b\n30,x\n");
+
+        Assert.DoesNotContain(requests.SelectMany(request => request.Listed), IsFileOfTable);
+        var (status, error) = await _app.SendAsync($"PUT datasets/NAMES/files/a.csv?{Upload} a,b\n1,x\n");
+        Assert.True(status >= HttpStatusCode.BadRequest && error.Contains("cannot tell names apart", StringComparison.Ordinal), error);
+        await _app.RunAsync($"POST datasets/many/complete?{Upload}");
+        Assert.Contains("[[31]]", await _app.RunAsync("select count(*)::int from many"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Overview_AfterManyMoreJobs_MakesNoMoreRequests()
     {
         string[] page = ["GET me", "GET jobs?top=100", "GET lineage", "GET datasets?details=1"];

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Batch.Budgets;
-using Pipeline.Tests.Hosting;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch.OneTask;

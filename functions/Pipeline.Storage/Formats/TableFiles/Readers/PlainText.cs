@@ -15,6 +15,9 @@ internal static class PlainText
     private const int TailBytes = 1 << 16;
     private const long MostMemory = 512L << 20;
 
+    // To open a database takes longer than to convert a small file. A pooled one may have to copy its input.
+    private const long MaxPooledBytes = 8 << 20;
+
     /// <summary>Writes a table as Parquet.</summary>
     /// <param name="file">A file in UTF-8, which is not compressed.</param>
     /// <param name="target">The Parquet file.</param>
@@ -106,14 +109,11 @@ internal static class PlainText
         var isCast = layout.Columns.Any(NeedsCast);
         var read = layout.Columns.Select(c => new ColumnSchema(c.Name, NeedsCast(c) ? "VARCHAR" : c.Form.SqlType)).ToList();
         var cells = isCast ? folder.File("plain.parquet") : target;
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions
-        {
-            Threads = threads,
-            MemoryLimitBytes = MostMemory,
-            TempDirectory = folder.Path,
-        });
+        var options = new DuckDbSessionOptions { Threads = threads, MemoryLimitBytes = MostMemory, TempDirectory = folder.Path };
+        using var session = new FileInfo(file).Length <= MaxPooledBytes ? DuckDbSession.Rent(options) : DuckDbSession.Open(options);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var writing = session.WriteAsync(Select(file, layout, read, skip), read, cells, isCast ? "snappy" : "zstd", [], stop.Token);
+        var rowsOfFile = Select(session.PathOf(file), layout, read, skip);
+        var writing = session.WriteAsync(rowsOfFile, read, cells, isCast ? "snappy" : "zstd", [], stop.Token);
         if (length == long.MaxValue)
         {
             (rows, end) = await Task.Run(() => CountPlain(file, layout, skip, length, subtotals, ct), ct);
@@ -165,12 +165,12 @@ internal static class PlainText
         NeedsCast(column) ? ColumnCast.Of(column) : new ColumnCast(read.Name, read.Type) { From = read.Type };
 
     // "" is an empty string in a string column, and null in any other. One that the first rows did not show fails the cast.
-    private static string Select(string file, TextLayout layout, List<ColumnSchema> read, int skip)
+    private static string Select(string pathAsSql, TextLayout layout, List<ColumnSchema> read, int skip)
     {
         var isNullable = layout.Columns.Select(c => c.HasQuotedEmpty && (c.Form.Type != TextType.Text || NeedsCast(c))).ToList();
         var values = read.Select((_, i) => isNullable[i] ? $"nullif(c{i}, '')" : $"c{i}");
         var types = read.Select((column, i) => ($"c{i}", isNullable[i] ? "VARCHAR" : column.Type));
-        return $"SELECT {string.Join(", ", values)} FROM read_csv({SqlText.File(file)}, auto_detect = false, header = false, "
+        return $"SELECT {string.Join(", ", values)} FROM read_csv({pathAsSql}, auto_detect = false, header = false, "
             + $"skip = {skip}, delim = {SqlText.Literal($"{layout.Dialect.Separator}")}, quote = '\"', escape = '\"', "
             + $"allow_quoted_nulls = false, hive_partitioning = false, columns = {SqlText.Struct(types)})";
     }
@@ -193,10 +193,11 @@ internal static class PlainText
         Func<long, byte[], Task<int>> read, long size, ReadContext context, CancellationToken ct)
     {
         if (context.Options is not { Encoding: null, Trailer: null, HasEscapes: not true }) return null;
-        var head = new byte[Block];
+        // Only a longer file fills it.
+        var head = new byte[Math.Min(Block, size + 1)];
         var length = await read(0, head);
         if (head.AsSpan(0, length).Contains((byte)0) || !head.AsSpan(0, length).Contains((byte)'\n')) return null;
-        var tail = new byte[TailBytes];
+        var tail = new byte[Math.Min(TailBytes, size)];
         var rest = tail.AsMemory(0, await read(Math.Max(0, size - TailBytes), tail));
         try
         {
@@ -239,7 +240,7 @@ internal static class PlainText
         using var file = PortableFile.OpenReadHandle(path, FileOptions.SequentialScan);
         var (separator, forms) = ((byte)layout.Dialect.Separator, layout.Columns.Select(c => c.Form.Type).ToArray());
         var ends = SearchValues.Create([separator, (byte)'\n']);
-        var buffer = new byte[Block * 2];
+        var buffer = new byte[Math.Min(Block * 2, RandomAccess.GetLength(file) + 1)];
         var (offset, left, rows) = (0L, 0, 0L);
         while (true)
         {
