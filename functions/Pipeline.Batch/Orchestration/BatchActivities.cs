@@ -8,7 +8,7 @@ namespace Pipeline.Batch;
 /// whose output is there already does nothing.</summary>
 public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPlans plans, PartitionLayouts layouts, BatchTaskRunner runner, IObjectStore store, TimeProvider time)
 {
-    /// <summary>Plans the job and writes the plan. A small statement or query also runs and commits, so that its job is this one activity.</summary>
+    /// <summary>Plans the job and writes the plan. A small statement or query also runs, so that its job is this one activity.</summary>
     [Function(nameof(PlanBatch))]
     public async Task<BatchShape> StartBatch([ActivityTrigger] JobRun run, CancellationToken cancellationToken)
     {
@@ -34,8 +34,8 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         JobRun run, bool mayCommit, CancellationToken cancellationToken, bool isInRequest = false) =>
         JobTask.ObserveAsync(run.JobId, "plan", async report =>
         {
-            var planned = await new PlanTask(specs, planner, plans, runner.PublisherOf(run), runner.Sessions, time) { IsInRequest = isInRequest }
-                .RunAsync(run, mayCommit, cancellationToken);
+            var task = new PlanTask(specs, planner, plans, runner.PublisherOf(run), runner.Sessions, time) { IsInRequest = isInRequest };
+            var planned = await task.RunAsync(run, mayCommit, cancellationToken);
             if (planned.Shape.Error is { } error)
                 report(error);
             return planned;

@@ -13,7 +13,8 @@ internal sealed class ChunkDownloader(IObjectStore store, ChunkCache cache, Obje
 
     /// <returns>How many bytes came from the store, and how many from the cache.</returns>
     /// <exception cref="ConditionFailedException">The file was replaced or deleted.</exception>
-    public async Task<(long Fetched, long Cached)> DownloadAsync(ParquetSlice slice, List<int> rowGroups, string local, CancellationToken ct)
+    public async Task<(long Fetched, long Cached)> DownloadAsync(
+        ParquetSlice slice, List<int> rowGroups, string local, CancellationToken ct)
     {
         var columns = ColumnsOf(slice);
         List<ByteRange> chunks =
