@@ -42,7 +42,9 @@ public sealed class ClusterSlotsTests : IDisposable
         var spec = $$"""
             { "kind": "batch", "name": "n", "tables": { "d": "d" }, "query": "select max(h % 7) from d", "options": {{options}} }
             """;
-        var plan = await planner.CheckAsync(JobSpec.Parse(Encoding.UTF8.GetBytes(spec), null), default);
+        // So small a query is split only after an attempt in one task.
+        var read = BatchSpec.Read(JobSpec.Parse(Encoding.UTF8.GetBytes(spec), null)) with { SkipsOneTaskAttempt = true };
+        var plan = await planner.PlanAsync(read, "job", default);
         return Assert.Single(plan.Stages).TaskCount;
     }
 }
