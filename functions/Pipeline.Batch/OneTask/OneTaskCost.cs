@@ -16,8 +16,8 @@ internal sealed record OneTaskCost(BatchOptions Options)
     // A split plan has at least a scan and its final task.
     private const int MinStages = 2;
 
-    // An attempt is given up once it has taken this many times as long as the split plan should.
-    private const double Patience = 3;
+    // An attempt is cancelled once it has taken this many times as long as the split plan should.
+    private const double TimeLimitFactor = 3;
 
     // The input, and what is spilled or written beside it.
     private const int CopiesOnDisk = 4;
@@ -39,7 +39,7 @@ internal sealed record OneTaskCost(BatchOptions Options)
     {
         var shuffles = stages.Any(stage => stage.Shape.Deals);
         var split = SplitSeconds(shuffles ? ShuffleFactor * bytes : bytes, Math.Max(MinStages, stages.Count + 1));
-        return IsFaster(bytes, split) ? TimeSpan.FromSeconds(Math.Ceiling(Patience * split)) : null;
+        return IsFaster(bytes, split) ? TimeSpan.FromSeconds(Math.Ceiling(TimeLimitFactor * split)) : null;
     }
 
     private double SplitSeconds(double bytes, int stages) => (bytes / BytesPerSecond / Options.ParallelTasks) + (stages * StageSeconds);

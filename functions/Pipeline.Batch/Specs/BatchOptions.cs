@@ -16,7 +16,7 @@ public sealed record BatchOptions(long? TaskSize, int ParallelTasks, long Memory
     /// <summary>The disk to which a task fetches its input, in bytes; null if it reads in place, or that is not known.</summary>
     internal long? DiskBytes { get; init; }
 
-    /// <summary>The most memory that the planning instance can give a task, in bytes; null for local files.</summary>
+    /// <summary>The max memory that the planning instance can give a task, in bytes; null for local files.</summary>
     internal long? InstanceBytes { get; init; }
 
     /// <summary>The memory that a plan counts on for a task. It takes other instances to be like its own.</summary>

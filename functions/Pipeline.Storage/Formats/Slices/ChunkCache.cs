@@ -6,7 +6,7 @@ namespace Pipeline.Storage;
 /// names never changes, so no entry becomes wrong. But it may outlive a file that an erasure has deleted, so a reader must have just
 /// resolved its version of the table, or must check that the file exists.
 /// </remarks>
-/// <param name="maxBytes">The most disk space that the copies take; 0 turns the cache off.</param>
+/// <param name="maxBytes">The max disk space that the copies take; 0 turns the cache off.</param>
 internal sealed class ChunkCache(long maxBytes) : IDisposable
 {
     public const long DefaultBytes = 64 << 20;
@@ -103,7 +103,7 @@ internal sealed class ChunkCache(long maxBytes) : IDisposable
         }
     }
 
-    // Some systems also tidy up their temporary folder by themselves.
+    // Some systems also clean their temporary folder by themselves.
     private static bool IsDiskError(Exception e) => e is IOException or UnauthorizedAccessException or StorageFullException;
 
     private LinkedListNode<CachedFile> Create(ObjectInfo file, ParquetFooter footer)
