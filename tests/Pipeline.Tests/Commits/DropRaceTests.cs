@@ -29,6 +29,20 @@ public sealed class DropRaceTests(SharedCluster shared) : IClassFixture<SharedCl
         await sql.FailAsync($"undrop table {table}");
     }
 
+    [Fact]
+    public async Task Rename_BesideAnOpenUpload_SucceedsAndLeavesTheUploadItsName()
+    {
+        const string Upload = "?upload=0123456789ab";
+        var sql = new ClusterSession(_cluster);
+        await sql.RunAsync("create table sent as select 1 n");
+        Assert.IsType<Reply.Done>(await sql.SendAsync(HttpMethod.Put, $"datasets/sent/files/a.csv{Upload}", "n\n2\n"));
+
+        await sql.RunAsync("alter table sent rename to settled");
+        Assert.IsType<Reply.Done>(await sql.SendAsync(HttpMethod.Post, $"datasets/sent/complete{Upload}"));
+
+        Assert.Equal(("1", "2"), (await sql.RunAsync("from settled"), await sql.RunAsync("from sent")));
+    }
+
     [Theory]
     [InlineData("moved", "alter view moved rename to elsewhere")]
     [InlineData("gone", "drop view gone purge")]

@@ -44,12 +44,13 @@ internal sealed class TableCopy(DatasetCatalog datasets, DeltaSnapshot table, st
     public static bool IsOf([NotNullWhen(true)] DeltaSnapshot? copy, string run) => copy?.Transactions.ContainsKey(AppId + run) == true;
 
     /// <summary>A file in a table's folder that a copy would not have; null if there is none.</summary>
+    /// <remarks>Those of an open upload do not count. They stay, and join whichever table has the name when it is completed.</remarks>
     public static async Task<string?> FindForeignFileAsync(IObjectStore store, DeltaSnapshot table, CancellationToken ct)
     {
         var logged = table.LoggedObjects();
         return (await CopyPins.Of(store).ListOwnAsync(table.Dataset, table, ct)).Select(file => file.Path).FirstOrDefault(
             path => !logged.Contains(path) && !DatasetFolders.IsHiddenFile(path)
-                && (!DatasetFolders.IsTableFile(path) || DatasetUploads.IsRenamed(path)));
+                && (!DatasetFolders.IsTableFile(path) || (DatasetUploads.IsRenamed(path) && DatasetUploads.UploadOf(path) is null)));
     }
 
     /// <summary>Those of the <see cref="Settings"/> that a dataset has.</summary>
