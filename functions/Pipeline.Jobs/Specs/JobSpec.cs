@@ -27,7 +27,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
     /// <summary>Its weight among its owner's jobs: see <see cref="JobShare"/>. Null for the default.</summary>
     internal int? Priority { get; private init; }
 
-    /// <summary>The names that its admission has resolved; null before that. The job resolves them again when it starts.</summary>
+    /// <summary>The names that its admission has resolved; null before that. A job that runs in its request reuses the probes.</summary>
     internal DatasetCatalog? Catalog { get; set; }
 
     /// <summary>That catalog, which is made of the app's if there is none yet.</summary>

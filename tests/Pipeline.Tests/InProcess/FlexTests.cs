@@ -88,6 +88,7 @@ public sealed class FlexTests : IAsyncLifetime
     [InlineData("insert into t values (2, 0)", "update t set n = n + 1", "1:1 2:0")]
     [InlineData("insert into t (id) values (2)", "alter table t drop column n", "1 2")]
     [InlineData("update t set n = n + 10", "update t set n = n + 1", "1:11")]
+    [InlineData("insert into t values (2, 0)", "truncate t", "2:0")]
     public async Task Write_WhoseTableChangesAfterItsAdmission_KeepsBothChanges(string sql, string other, string rows)
     {
         await _session.RunAsync("insert into t values (1, 0)");
@@ -101,6 +102,24 @@ public sealed class FlexTests : IAsyncLifetime
 
         Assert.Null((await EndOfAsync(await response)).Error?.Message);
         Assert.Equal(rows, await _session.RunAsync("from t"));
+    }
+
+    [Theory]
+    [InlineData("spec.json")]
+    [InlineData("plan.json")]
+    public async Task Insert_WhoseTableIsDroppedBeforeItsCommit_FailsAndCreatesNoTable(string file)
+    {
+        await _session.RunAsync("insert into t values (1, 0)");
+        await _cluster.SettleAsync();
+        using var held = _cluster.Storage.Hold(request => request.IsChange && request.Path.EndsWith(file, StringComparison.Ordinal));
+        var response = PostAsync("insert into t values (2, 0)");
+        await held.Sent;
+
+        await _session.RunAsync("drop table t purge");
+        held.Release();
+
+        Assert.NotNull((await EndOfAsync(await response)).Error);
+        await _session.FailAsync("from t");
     }
 
     [Theory]

@@ -1,8 +1,12 @@
+using System.Diagnostics;
+
 namespace Pipeline.Storage;
 
 /// <summary>What the conditional write of a log entry does not check: that the table and the new files are still there.</summary>
 internal sealed class CommitPreconditions(IObjectStore store, DatasetListing listing)
 {
+    private static readonly TimeSpan s_maxProbeAge = TimeSpan.FromSeconds(5);
+
     /// <summary>Whether an earlier table has had the name.</summary>
     public static async Task<bool> IsReusedAsync(RelationCatalog relations, string dataset, CancellationToken ct) =>
         (await relations.ProbeAsync(dataset, ct)).Unused is not NameState.Free;
@@ -15,8 +19,7 @@ internal sealed class CommitPreconditions(IObjectStore store, DatasetListing lis
     public async Task<bool> HoldAsync(
         RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
-        var isOurs = before?.IsOfPipeline == true;
-        var hasTable = isOurs ? listing.Log.HasAsync(before!, ct) : Task.FromResult(true);
+        var hasTable = HasTableAsync();
         var hasFiles = HasFilesAsync();
         await Task.WhenAll(hasTable, hasFiles);
         if (!await hasTable) return false;
@@ -24,6 +27,16 @@ internal sealed class CommitPreconditions(IObjectStore store, DatasetListing lis
         if (DeltaOperations.IsConversion(change.Operation) || await IsOutdatedAsync(dataset, before, ct)) return false;
         throw new StorageException($"'{dataset}' was dropped or renamed during this write, and the new files have gone with it. "
             + "The write may have reached the old table: check that before you repeat it.");
+
+        async Task<bool> HasTableAsync()
+        {
+            if (before is not { IsOfPipeline: true }) return true;
+            // A small write has just probed the table for this commit, and has done no work since.
+            var probe = relations.IsForCommit ? await relations.ProbeAsync(dataset, ct) : null;
+            var isConfirmed = probe is { Cached.Next: null } && probe.Cached?.Snapshot.Entry == before.Entry
+                && Stopwatch.GetElapsedTime(probe.StartedAt) < s_maxProbeAge;
+            return isConfirmed || await listing.Log.HasAsync(before, ct);
+        }
 
         async Task<bool> HasFilesAsync()
         {

@@ -16,7 +16,8 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
 
     private ConcurrentDictionary<(string Name, string Question), Lazy<Task>>? Answers { get; init; }
 
-    private bool DefersCleanup { get; init; }
+    /// <summary>Whether <see cref="ForCommit"/> has made it.</summary>
+    public bool IsForCommit { get; private init; }
 
     /// <summary>The transaction whose staged commits this catalog sees; null for none.</summary>
     public OpenTransaction? Transaction => log.Transaction;
@@ -34,7 +35,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     public RelationCatalog ForStatement() => Answers is null ? new(store, log) { Answers = new() } : this;
 
     /// <summary>A catalog for one commit, whose caller overlaps the <see cref="Cleanup"/> with its own last requests.</summary>
-    public RelationCatalog ForCommit() => new(store, log) { Answers = new(), DefersCleanup = true };
+    public RelationCatalog ForCommit() => new(store, log) { Answers = new(), IsForCommit = true };
 
     /// <summary>Takes over the probes of the catalog that has just admitted this statement.</summary>
     /// <remarks>A probe opens nothing, so every check of grants and residency is still made for this catalog.</remarks>
@@ -48,7 +49,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     /// <summary>Waits for a request that only cleans up, unless the caller of the commit does that.</summary>
     public Task AwaitOrDeferAsync(Task cleanup)
     {
-        if (!DefersCleanup) return cleanup;
+        if (!IsForCommit) return cleanup;
         Cleanup = Task.WhenAll(Cleanup, cleanup);
         return Task.CompletedTask;
     }
