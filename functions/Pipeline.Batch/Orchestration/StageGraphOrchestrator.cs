@@ -30,6 +30,10 @@ internal sealed class StageGraphOrchestrator(
     /// <summary>Runs one more stage after all others.</summary>
     public Task RunAsync(BatchShapeStage stage) => RunStageAsync(shape.Stages.Count, stage, []);
 
+    /// <summary>A chunk's number in its id. It is octal, so that every eight chunks get all eight partitions of the task hub.</summary>
+    /// <remarks>A partition is the low bits of the id's FNV-1a hash, which differ if the ids differ only in one octal digit.</remarks>
+    public static string ChunkNumber(int index) => Convert.ToString(index, toBase: 8);
+
     private async Task RunStageAsync(int index, BatchShapeStage stage, List<Task> inputs)
     {
         foreach (var input in inputs) await input;
@@ -140,7 +144,7 @@ internal sealed class StageGraphOrchestrator(
                 Share = shared.Share,
                 FirstWindow = i < atOnce ? shared.FirstWindow / atOnce : 0,
             };
-            var name = $"{first.Run}-{first.Stage}-{first.Level}{suffix}-{i}{JobRecovery.ChunkSuffix(run.Restarts)}";
+            var name = $"{first.Run}-{first.Stage}-{first.Level}{suffix}-{ChunkNumber(i)}{JobRecovery.ChunkSuffix(run.Restarts)}";
             return InSlotsAsync(chunk.Parallel, () => RunChunkAsync(chunk, OrchestrationId.Of(context.InstanceId, name)), done);
         });
     }

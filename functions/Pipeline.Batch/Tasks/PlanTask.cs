@@ -11,8 +11,8 @@ internal sealed class PlanTask(
     // A custom status may have 16 KB.
     private const int MaxStagesShown = 50;
 
-    // Several sub-orchestrations start tasks faster than one, as far as the task hub has partitions. A hash assigns them to its eight,
-    // so it takes three times as many to keep nearly all busy. Each needs enough tasks at a time to balance slow ones.
+    // Several sub-orchestrations start tasks faster than one, as far as the task hub has partitions. With three on each of its
+    // eight, none idles while a chunk starts or ends. Each needs enough tasks at a time to balance slow ones.
     private const int MaxChunksAtOnce = 24;
     private const int MinTasksPerChunk = 10;
 

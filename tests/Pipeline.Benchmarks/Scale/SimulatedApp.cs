@@ -86,9 +86,11 @@ internal sealed class SimulatedApp
 
         var atOnce = PlanTask.ChunksAtOnce(_instances);
         var chunks = atOnce * (int)Math.Ceiling((double)stage.Tasks / BatchOrchestrator.MaxFanOut / atOnce);
+        // The ids of every eight chunks cover all partitions.
+        var partitions = Enumerable.Range(0, chunks).Chunk(Partitions).SelectMany(_ => _partitions.OrderBy(_ => _random.Next())).ToList();
         FanOut(chunks, atOnce, (chunk, done) =>
         {
-            var (own, tasks) = (NextPartition(), TaskPacking.ShareOf(stage.Tasks, chunk, chunks).Count);
+            var (own, tasks) = (partitions[chunk], TaskPacking.ShareOf(stage.Tasks, chunk, chunks).Count);
             own.Enqueue(() => RunTasks(own, tasks, _instances / atOnce, stage.TaskSeconds, () => job.Enqueue(done)));
         }, ended);
     }
