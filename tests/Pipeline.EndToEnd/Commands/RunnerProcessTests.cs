@@ -113,7 +113,7 @@ public sealed class RunnerProcessTests : IAsyncLifetime
     public async Task PythonFunction_ThatRequiresALabel_RunsOnTheRunner()
     {
         var python = Environment.GetEnvironmentVariable("PIPELINE_TEST_PYTHON");
-        Requires.That(python is not null, "This test needs the Python that .ci/run installs; name it in PIPELINE_TEST_PYTHON.");
+        Requires.That(python is not null, "This test needs the Python of .ci/tools.txt; name it in PIPELINE_TEST_PYTHON.");
         var variables = new Dictionary<string, string>
         {
             ["PATH"] = Path.GetDirectoryName(python) + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),

@@ -57,7 +57,7 @@ public sealed partial class ServerOpeningsTests
     {
         const string Page = "functions/docs/guides/mpi.md";
         var programs = Path.Combine(Environment.GetEnvironmentVariable("PIPELINE_TEST_PROGRAMS") ?? "", "bin");
-        Requires.That(File.Exists(Path.Combine(programs, "mpicc")), "This test needs MPICH in PIPELINE_TEST_PROGRAMS: see .ci/run.");
+        Requires.That(File.Exists(Path.Combine(programs, "mpicc")), "This test needs MPICH in PIPELINE_TEST_PROGRAMS: see .ci/tools.txt.");
         await using var newcomer = new Newcomer();
         newcomer.Prepare();
         var commands = ShellCommand.In(Documents.Blocks.First(block => block.File == Page));

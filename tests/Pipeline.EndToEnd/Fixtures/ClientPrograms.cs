@@ -10,7 +10,7 @@ internal static class ClientPrograms
     public static PipelineCommand Start(string program, params string[] arguments)
     {
         var path = Path.Combine(Environment.GetEnvironmentVariable("PIPELINE_TEST_CLIENTS") ?? "", "bin", program);
-        Requires.That(File.Exists(path), $"This test needs {program} in the conda environment PIPELINE_TEST_CLIENTS: see .ci/run.");
+        Requires.That(File.Exists(path), $"This test needs {program} in the conda environment PIPELINE_TEST_CLIENTS: see .ci/tools.txt.");
         return PipelineCommand.Start(new ProcessStartInfo(path, arguments));
     }
 

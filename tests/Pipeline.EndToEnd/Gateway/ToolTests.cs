@@ -57,7 +57,7 @@ public sealed class ToolTests(GatewaySite site)
     public async Task Tool_ItsChecks_Pass(string program, string script)
     {
         var tools = Environment.GetEnvironmentVariable("PIPELINE_TEST_TOOLS");
-        Requires.That(tools is not null, "This test needs the tools that .ci/run --long installs, and PIPELINE_TEST_TOOLS.");
+        Requires.That(tools is not null, "This test needs the tools of .ci/tools.txt, in PIPELINE_TEST_TOOLS.");
         await RunAsync(Path.Combine(tools!, program), script);
     }
 

@@ -65,7 +65,7 @@ public sealed class PythonPackageTests : IDisposable
     private async Task RunAsync(params string[] module)
     {
         var python = Environment.GetEnvironmentVariable("PIPELINE_TEST_PYTHON");
-        Requires.That(python is not null, "This test needs the Python that .ci/run installs; name it in PIPELINE_TEST_PYTHON.");
+        Requires.That(python is not null, "This test needs the Python of .ci/tools.txt; name it in PIPELINE_TEST_PYTHON.");
         await using var process = HostProcess.Start([python!, "-m", .. module], _folder.Path, _environment);
         Assert.True(await process.Ended == 0, process.Said);
     }
