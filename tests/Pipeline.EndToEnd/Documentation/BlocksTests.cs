@@ -88,11 +88,11 @@ public sealed partial class BlocksTests(ITestOutputHelper output)
     {
         string[] files =
         [
-            "functions/Pipeline.Templates/pipeline-app/src/MyApp/Rod.cs", "functions/Pipeline.Templates/pipeline-app/src/MyApp/RodDefinition.cs",
+            "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/Rod.cs", "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/RodDefinition.cs",
             "tests/Pipeline.Tests/Grid/Applications/PrimeCounts.cs", "tests/Pipeline.Tests/Training/Towers.cs", "tests/Pipeline.EndToEnd/Documentation/RowCounts.cs",
             "tests/Pipeline.EndToEnd/Client/SalesByRegion.cs", "tests/Pipeline.EndToEnd/Documentation/OwnCodeTests.cs",
-            "functions/Pipeline.Templates/pipeline-app/src/MyApp/Fares.cs",
-            "functions/Pipeline.Templates/pipeline-app/src/MyApp/LeftOpen.cs",
+            "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/Fares.cs",
+            "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/LeftOpen.cs",
         ];
         var sources = files.Select(file => Flat(File.ReadAllText(Path.Combine(Repository.Root, file)).ReplaceLineEndings("\n"))).ToList();
         foreach (var block in Documents.Blocks.Where(block => block.Language == "csharp"))

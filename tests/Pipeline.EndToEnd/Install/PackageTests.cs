@@ -51,7 +51,7 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
         await RunAsync("dotnet", app, "new", "pipeline-app", "--name", "Heat", "--output", app, "--debug:custom-hive", hive);
 
         // Pipeline's packages go to a folder of their own, so that the machine's cache never holds a stale build of this version.
-        var assets = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "functions/Pipeline.Core/obj/project.assets.json")))!;
+        var assets = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "functions/shared/Pipeline.Core/obj/project.assets.json")))!;
         // As command-line properties, these would also reach the project of the host's extensions, which fails with fallback folders.
         var props = XDocument.Load(Path.Combine(app, "Directory.Build.props"));
         props.Root!.Element("PropertyGroup")!.Add(

@@ -62,7 +62,7 @@ public class AzureYamlTests
     [InlineData("postdeploy")]
     public void Hooks_OfTheAppTemplate_AreThoseOfThisRepository(string name) => Assert.Equal(
         Map(Map(Root(Repository.Read("azure.yaml")), "hooks"), name).ToString(),
-        Map(Map(Root(Repository.Read("functions/Pipeline.Templates/pipeline-app/azure.yaml")), "hooks"), name).ToString());
+        Map(Map(Root(Repository.Read("functions/clients/Pipeline.Templates/pipeline-app/azure.yaml")), "hooks"), name).ToString());
 
     private static List<string> Faults(string yaml)
     {

@@ -9,7 +9,7 @@ public sealed class DeployedVersionTests
 {
     private const string Page = "functions/docs/internals/deployed-versions.md";
     private const string PackagePrefix = "Microsoft.Azure.Functions.";
-    private const string Template = "functions/Pipeline.Templates/pipeline-app";
+    private const string Template = "functions/clients/Pipeline.Templates/pipeline-app";
 
     private static readonly string[] s_projects =
         ["functions/Pipeline.Azure/Pipeline.Azure.csproj", $"{Template}/src/MyApp.Azure/MyApp.Azure.csproj"];

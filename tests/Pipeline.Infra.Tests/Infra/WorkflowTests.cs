@@ -71,7 +71,7 @@ public class WorkflowTests
     // 'azd pipeline config' copies only the parameters' variables, and those that azure.yaml lists (pipeline.go).
     [Theory]
     [InlineData("azure.yaml")]
-    [InlineData("functions/Pipeline.Templates/pipeline-app/azure.yaml")]
+    [InlineData("functions/clients/Pipeline.Templates/pipeline-app/azure.yaml")]
     public void Deploy_VariablesThatAreNoParameters_AreCopiedToTheRepository(string project)
     {
         var read = Map(Map(Map(Read("azure-dev.yml"), "jobs"), "deploy"), "env").Children.Keys.Select(name => $"{name}");

@@ -6,7 +6,7 @@ namespace Pipeline.Tests.Architecture;
 /// <summary>Within a project, the compiler does not tell folders apart. These tests do.</summary>
 public partial class LayerTests
 {
-    private const string Storage = "functions/Pipeline.Storage/";
+    private const string Storage = "functions/shared/Pipeline.Storage/";
 
     private static readonly string[] s_layers = ["Objects", "Formats", "Log", "Catalog", "Loading", "Maintenance", "StorageServices.cs"];
 
@@ -35,10 +35,10 @@ public partial class LayerTests
     }
 
     [Theory]
-    [InlineData("Jobs", "JobServices.cs")]
-    [InlineData("Batch", "BatchOrchestrator.cs", "BatchServices.cs")]
+    [InlineData("shared/Pipeline.Jobs", "JobServices.cs")]
+    [InlineData("scenarios/Pipeline.Batch", "BatchOrchestrator.cs", "BatchServices.cs")]
     public void Project_AtItsTop_HasOnlyItsOrchestratorAndRegistration(string project, params string[] allowed) =>
-        Assert.Equal(allowed, FilesIn($"functions/Pipeline.{project}/").Where(file => !file.Contains('/')).Order());
+        Assert.Equal(allowed, FilesIn($"functions/{project}/").Where(file => !file.Contains('/')).Order());
 
     private static IEnumerable<string> FilesIn(string folder) =>
         Repository.Files(".cs").Where(file => file.StartsWith(folder, StringComparison.Ordinal)).Select(file => file[folder.Length..]);

@@ -10,15 +10,14 @@ public class ModuleTests
     private static readonly string[] s_scenarios =
         ["Batch", "Streams", "Training", "Simulation", "Grid", "Commands", "Governance", "Uploads"];
 
-    private static readonly string[] s_projects =
-    [
-        .. Repository.Files(".csproj").Where(file => file.StartsWith("functions/", StringComparison.Ordinal) && file.Count('/'.Equals) == 2)
-            .Select(file => Path.GetFileNameWithoutExtension(file)),
-    ];
+    // The project files, by the projects' names.
+    private static readonly Dictionary<string, string> s_projects = Repository.Files(".csproj")
+        .Where(file => file.StartsWith("functions/", StringComparison.Ordinal) && file.Count('/'.Equals) <= 3)
+        .ToDictionary(file => Path.GetFileNameWithoutExtension(file));
 
     // The others are executables and a template, which these tests do not load.
     private static readonly string[] s_libraries =
-        [.. s_projects.Except(["Pipeline.Azure", "Pipeline.Tool", "Pipeline.Volunteer.Cli", "Pipeline.Templates"])];
+        [.. s_projects.Keys.Except(["Pipeline.Azure", "Pipeline.Tool", "Pipeline.Volunteer.Cli", "Pipeline.Templates"])];
 
     internal static IReadOnlyList<string> Libraries => s_libraries;
 
@@ -55,7 +54,8 @@ public class ModuleTests
     public void Project_Size_IsAtMostASeventhOfTheProduct()
     {
         var lines = Repository.Files(".cs").Where(file => file.StartsWith("functions/", StringComparison.Ordinal))
-            .GroupBy(file => file.Split('/')[1]).ToDictionary(files => files.Key, files => files.Sum(file => Repository.Read(file).Count('\n'.Equals)));
+            .GroupBy(file => file.Split('/').First(s_projects.ContainsKey))
+            .ToDictionary(files => files.Key, files => files.Sum(file => Repository.Read(file).Count('\n'.Equals)));
 
         Assert.DoesNotContain(lines, project => project.Value > lines.Values.Sum() / 7);
     }
@@ -71,7 +71,7 @@ public class ModuleTests
     }
 
     private static IEnumerable<string> ProjectReferences(string project) =>
-        XDocument.Parse(Repository.Read($"functions/{project}/{project}.csproj")).Descendants("ProjectReference")
+        XDocument.Parse(Repository.Read(s_projects[project])).Descendants("ProjectReference")
             .Select(reference => Path.GetFileNameWithoutExtension((string)reference.Attribute("Include")!));
 
     private static IEnumerable<string> AssemblyReferences(string project) =>

@@ -36,7 +36,7 @@ internal static partial class SourceRules
     {
         if (!path.StartsWith("functions/", StringComparison.Ordinal) || Path.GetFileName(path) == "DeltaOperations.cs") return [];
         // Statements have operations too, and so have the types of other modules.
-        var isOfStorage = path.StartsWith("functions/Pipeline.Storage/", StringComparison.Ordinal);
+        var isOfStorage = path.StartsWith("functions/shared/Pipeline.Storage/", StringComparison.Ordinal);
         return from line in text.Split('\n').Select((line, index) => (Text: line, Number: index + 1))
                from Match match in OperationComparison().Matches(line.Text)
                where isOfStorage ? !match.Value.Contains("tatement", StringComparison.Ordinal) : match.Groups["commit"].Success

@@ -31,7 +31,7 @@ public class SourceTests
     [InlineData("Jobs/A.cs", "commit.Operation.Split(' ')", 1)]
     [InlineData("Batch/A.cs", "_merge.Operation == \"MERGE\"", 0)]
     public void OperationNames_OfACommit_AreAFault(string path, string text, int faults) =>
-        Assert.Equal(faults, SourceRules.OperationNames($"functions/Pipeline.{path}", text).Count());
+        Assert.Equal(faults, SourceRules.OperationNames($"functions/shared/Pipeline.{path}", text).Count());
 
     [Fact]
     public void Repository_Files_AreFoundWithoutBuildOutput()
@@ -39,7 +39,7 @@ public class SourceTests
         var files = Repository.Files(".cs").ToArray();
 
         Assert.Contains("tests/Pipeline.Tests/Architecture/SourceTests.cs", files);
-        Assert.Contains("functions/Pipeline.Functions/PipelineApp.cs", files);
+        Assert.Contains("functions/app/Pipeline.Functions/PipelineApp.cs", files);
         Assert.DoesNotContain(files, file => file.Contains("/obj/", StringComparison.Ordinal));
     }
 

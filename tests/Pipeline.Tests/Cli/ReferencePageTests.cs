@@ -64,7 +64,7 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
     public void TriggersPage_LinksEveryOrchestratorAndTriggerToItsSource()
     {
         var sources = Repository.Files(".cs").Where(file => file.StartsWith("functions/", StringComparison.Ordinal))
-            .ToLookup(file => file.Split('/')[1]);
+            .ToLookup(file => file.Split('/').FirstOrDefault(folder => folder.StartsWith("Pipeline.", StringComparison.Ordinal)));
         AssertIsCurrent("reference/triggers.md",
         [
             "# Orchestrators and triggers",

@@ -146,7 +146,7 @@ public sealed class ModuleCommandTests : IDisposable
     [Fact]
     public void Plan_HasTheLimitsOfThePage()
     {
-        var script = Repository.Read("functions/Pipeline.Functions/Dashboard/Pages/script/join/device.js");
+        var script = Repository.Read("functions/app/Pipeline.Functions/Dashboard/Pages/script/join/device.js");
 
         Assert.Contains($"MAX_MEMORY_BOUND = {BrowserRules.MaxMemoryBytes >> 20} * MB", script, StringComparison.Ordinal);
         Assert.Contains($"MAX_DISK_BOUND = {BrowserRules.MaxDiskBytes >> 20} * MB", script, StringComparison.Ordinal);
