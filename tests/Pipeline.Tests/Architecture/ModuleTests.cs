@@ -28,6 +28,20 @@ public class ModuleTests
     public void Scenario_References_OnlyJobs(string scenario) =>
         Assert.Equal(["Pipeline.Jobs"], ProjectReferences($"Pipeline.{scenario}"));
 
+    [Fact]
+    public void ArchitecturePage_Arrows_AreTheProjectReferences()
+    {
+        var drawn = from line in Repository.Read("functions/docs/internals/architecture.md").Split('\n')
+                    let ends = line.Trim().Split(" --> ")
+                    where ends.Length == 2
+                    from user in ends[0].Split(" & ")
+                    from used in ends[1].Split(" & ")
+                    select $"Pipeline.{user} Pipeline.{used}";
+
+        var references = s_projects.Keys.SelectMany(user => ProjectReferences(user).Select(used => $"{user} {used}"));
+        Assert.Equal(references.Order(), drawn.Order());
+    }
+
     [Theory]
     [InlineData("Pipeline.Sql")]
     [InlineData("Pipeline.Storage")]
