@@ -220,7 +220,7 @@ var warm = map(filter(split(alwaysReady, ','), entry => contains(entry, '=')), e
 })
 
 // What people bring and take, and what must outlive a mistake.
-var dataContainers = ['access', 'audit', 'catalog', 'datasets', 'grid-secrets', 'jobs', 'models', 'quarantine', 'queries', 'releases', 'results', 'schedules', 'stream-alerts', 'streams', 'subject-secrets']
+var dataContainers = ['access', 'audit', 'catalog', 'datasets', 'format', 'grid-secrets', 'jobs', 'models', 'quarantine', 'queries', 'releases', 'results', 'schedules', 'stream-alerts', 'streams', 'subject-secrets']
 
 // What is rewritten many times a minute, and keys of which no earlier version may stay.
 var workingContainers = [

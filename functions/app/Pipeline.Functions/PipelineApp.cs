@@ -11,6 +11,7 @@ using Pipeline.Governance;
 using Pipeline.Grid;
 using Pipeline.Jobs;
 using Pipeline.Jobs.Exchange;
+using Pipeline.Migrations;
 using Pipeline.Monitoring;
 using Pipeline.Redis;
 using Pipeline.Simulation;
@@ -35,6 +36,8 @@ public static class PipelineApp
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configuration);
+        builder.Services.AddSingleton<StoreMigrator>();
+        builder.UseWhen<MigrationMiddleware>(MigrationMiddleware.Concerns);
         builder.UseAccess(configuration);
         builder.UseWhen<TaskUserMiddleware>(TaskUserMiddleware.Concerns);
         builder.Services.AddSingleton<IFunctionMetadataTransformer, StreamEventBindings>();

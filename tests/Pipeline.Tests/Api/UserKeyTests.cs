@@ -29,9 +29,7 @@ public sealed class UserKeyTests : IDisposable
         await AddAsync("ida");
         await AddAsync("noor");
 
-        // As version 1.4 left it.
         await users.RemoveAsync("ida", default);
-        await store.ChangeAsync(stored => stored with { RemovedNames = null }, default);
         await Assert.ThrowsAsync<ConflictException>(() => AddAsync("Ida"));
 
         // As after so many removals that their keys are evicted.

@@ -46,23 +46,17 @@ public sealed class BlobVersionTests : IDisposable
     }
 
     [Fact]
-    public async Task Vault_TwoAccounts_StoresRequestsInTheHostsAndOpensEarlierOnes()
+    public async Task Vault_TwoAccounts_StoresRequestsInTheHosts()
     {
         using var folder = new TemporaryFolder();
         var (data, host) = (new DirectoryObjectStore(folder["data"]), new DirectoryObjectStore(folder["host"]));
         var vault = new SubjectVault(new TwoAccountObjectStore(data, host));
-        using var earlier = new MemoryStream("""{"keys":[{"column":"email","value":"old@example.org"}]}"""u8.ToArray());
-        await data.WriteAsync("subject-secrets", "requests/old.json", earlier, WriteCondition.None, default);
 
         await vault.KeepAsync("new", new DataSubject([new SubjectKey("email", "new@example.org")]), default);
 
-        Assert.Empty(Storage.Subjects.StoreSearch.Find(folder["data"], "new@example.org"));
-        foreach (var request in new[] { "old", "new" })
-        {
-            Assert.Equal($"{request}@example.org", (await vault.FindAsync(request, default))!.Keys[0].Value);
-            await vault.ForgetAsync(request, default);
-        }
-
+        Assert.False(Directory.Exists(folder["data"]));
+        Assert.Equal("new@example.org", (await vault.FindAsync("new", default))!.Keys[0].Value);
+        await vault.ForgetAsync("new", default);
         Assert.Empty(Storage.Subjects.StoreSearch.Find(folder.Path, "@example.org"));
     }
 

@@ -165,7 +165,7 @@ internal sealed class TestCluster : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private async Task AddHostAsync(HostRoles roles)
+    public async Task AddHostAsync(HostRoles roles)
     {
         var host = new ClusterHost(this, roles);
         // Like the members of a real cluster, all have the same keys.

@@ -85,7 +85,12 @@ public sealed class BlobUploadsTests : IDisposable
         {
             var file = new FileInfo(_folder[path]);
             file.Directory!.Create();
-            File.WriteAllText(file.FullName, path.StartsWith("jobs/uploads/", StringComparison.Ordinal) ? manifest : "{}");
+            File.WriteAllText(file.FullName, path switch
+            {
+                "jobs/uploads/sales/f.json" => manifest,
+                "jobs/receipts/inbox/done.json" => """{ "sourceVersion": "old" }""",
+                _ => "{}",
+            });
             file.LastWriteTimeUtc = DateTime.UnixEpoch.AddDays(i);
             return new ObjectInfo(path.Split('/')[0], path.Split('/', 2)[1], file.Length, "old", file.LastWriteTimeUtc);
         }).ToList();

@@ -20,7 +20,16 @@ internal static class StorageChecks
             findings.Add(
                 FolderChecks.Look(Area, "objects", Path.GetFullPath(store), patient.Machine, "choose another with Pipeline__StoreRoot"));
         var directory = patient.Configuration[ObjectStoreFactory.StoreRootKey] ?? Path.Combine(patient.Root, FolderSnapshot.Store);
-        if (accounts.Count == 0 && Directory.Exists(directory)) findings.Add(NameChecks.Inspect(Area, directory, cancellationToken));
+        if (accounts.Count == 0 && Directory.Exists(directory))
+        {
+            findings.Add(NameChecks.Inspect(Area, directory, cancellationToken));
+            findings.Add(await FormatChecks.InspectAsync(Area, new DirectoryObjectStore(directory), cancellationToken));
+        }
+        else if (accounts.Count > 0 && !findings.Exists(finding => finding.Level == FindingLevel.Fault))
+        {
+            findings.Add(await FormatChecks.InspectAsync(Area, ObjectStoreFactory.Create(patient.Configuration), cancellationToken));
+        }
+
         return findings;
     }
 }

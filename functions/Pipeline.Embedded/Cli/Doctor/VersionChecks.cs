@@ -13,7 +13,7 @@ namespace Pipeline.Embedded.Cli.Doctor;
 internal static class VersionChecks
 {
     private const string Area = "versions";
-    private const int LeastRuntime = 10;
+    private const int LeastRuntime = 11;
     private static readonly Version LeastGlibc = new(2, 28);
 
     // One type of each package whose native part or file format matters.

@@ -314,7 +314,7 @@ internal sealed class AccessGraph(
         {
             Creator = owner,
             // Others cannot see the sources that its transaction has given its tables.
-            IsPrivate = IsPrivate(use) || (rules.HasGrants && (submission?.Transaction ?? JobTransaction.OfReleasedJob(id)) is not null),
+            IsPrivate = IsPrivate(use) || (rules.HasGrants && submission?.Transaction is not null),
             Sources = [.. use.Subjects.Where(subject => subject != DataUse.Result(id)).Select(EdgeTo)],
         };
 

@@ -11,13 +11,13 @@ namespace Pipeline.Governance;
 /// </summary>
 public sealed class SubjectVault
 {
-    /// <summary>The container of the keys. Earlier releases stored requests here too.</summary>
+    /// <summary>The container of the keys.</summary>
     internal const string Container = "subject-secrets";
 
     /// <summary>The container of requests, in the account that has no blob versions.</summary>
     internal const string Requests = "subject-requests";
 
-    /// <summary>The folder of requests, in either container.</summary>
+    /// <summary>The folder of requests. The container of the keys may have previous blob versions in one of this name.</summary>
     internal const string RequestFolder = "requests/";
 
     private const string About = "Signing keys for data subject reports, and identifiers used by running jobs. Keep this private.\n";
@@ -36,23 +36,11 @@ public sealed class SubjectVault
 
     /// <summary>Whom a job is to look for; null once it has ended.</summary>
     internal async Task<DataSubject?> FindAsync(string request, CancellationToken cancellationToken) =>
-        (await _store.FindJsonAsync<DataSubject>(Requests, PathOf(request), StoredJson.Options, cancellationToken)
-            ?? await _store.FindJsonAsync<DataSubject>(Container, PathOf(request), StoredJson.Options, cancellationToken))?.Value;
+        (await _store.FindJsonAsync<DataSubject>(Requests, PathOf(request), StoredJson.Options, cancellationToken))?.Value;
 
     /// <summary>Deletes that.</summary>
-    internal async Task ForgetAsync(string request, CancellationToken cancellationToken)
-    {
-        await _store.DeleteAsync(Requests, PathOf(request), cancellationToken);
-        if (!await _store.DeleteAsync(Container, PathOf(request), cancellationToken)) return;
-        try
-        {
-            await _store.DeletePreviousVersionsAsync(Container, PathOf(request), cancellationToken);
-        }
-        catch (StorageException e) when (!e.IsTransient)
-        {
-            // The app may not delete versions, which the reports of erasures state.
-        }
-    }
+    internal Task ForgetAsync(string request, CancellationToken cancellationToken) =>
+        _store.DeleteAsync(Requests, PathOf(request), cancellationToken);
 
     /// <summary>Names a value by a keyed hash: the same value always has the same, and only who has the key can tell which.</summary>
     internal async Task<string> ReferenceAsync(SubjectKey key, CancellationToken cancellationToken)

@@ -9,7 +9,6 @@ internal sealed partial class NotificationOutbox(
     NotificationSettings settings, IObjectStore store, TimeProvider time, ILogger<NotificationOutbox> logger)
     : IDriftNotifier, IUnloadedFileNotifier
 {
-    // Earlier versions may have left notifications under this name.
     private const string Folder = "drift/";
 
     public bool IsConfigured => settings.Target is not null || settings.Error is not null;

@@ -249,6 +249,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         if (_worker is null) _catalog.CheckServices(Services.GetRequiredService<IServiceProviderIsService>());
         if (_member is not null && _catalog.Enabled.FirstOrDefault(function => function.Trigger.Kind == TriggerKind.Entity) is { } entity)
             throw FunctionCatalog.Fault(entity.EntryPoint, "a cluster does not run entities. Disable it, or serve without --cluster.");
+        await StoreOpening.RunAsync(Services, cancellationToken);
         var functions = new FunctionEndpoints(_invoker, _keys, Services.GetService<KnownKeys>(), AccessSettings.Read(_app.Configuration).AppSignsIn, _loggers);
         // From what others depend on to what depends on others: a request or a blob may start an orchestration at once.
         var eventHubs = Task.Run(() => StartEventHubsAsync(cancellationToken), cancellationToken);

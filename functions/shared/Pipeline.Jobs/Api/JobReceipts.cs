@@ -32,13 +32,10 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
     internal Task<ObjectInfo?> TryWriteAsync(JobReceipt receipt, WriteCondition condition, CancellationToken ct) => store.TryWriteAsync(
         JobFiles.Container, Folder + receipt.Source, JsonSerializer.SerializeToUtf8Bytes(receipt, StoredJson.Options), condition, ct);
 
-    /// <summary>Whether this version of a spec has its receipt. Those of earlier versions of the app tell that by their time.</summary>
-    internal async Task<bool> HasAsync(ObjectInfo spec, CancellationToken ct)
-    {
-        if (await WrittenAtAsync(spec.Path, ct) is not { } written) return false;
-        var receipt = await store.ReadJsonAsync<JobReceipt>(JobFiles.Container, Folder + spec.Path, StoredJson.Options, ct);
-        return receipt.SourceVersion is { } version ? version == spec.ETag : written >= spec.LastModified;
-    }
+    /// <summary>Whether this version of a spec has its receipt.</summary>
+    internal async Task<bool> HasAsync(ObjectInfo spec, CancellationToken ct) =>
+        (await store.FindJsonAsync<JobReceipt>(JobFiles.Container, Folder + spec.Path, StoredJson.Options, ct))?.Value.SourceVersion
+        == spec.ETag;
 
     /// <summary>When a spec was answered; null if it was not.</summary>
     internal async Task<DateTimeOffset?> WrittenAtAsync(string source, CancellationToken cancellationToken) =>
@@ -55,7 +52,7 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
 public sealed record JobReceipt(
     string Source, bool Accepted, string? JobId, IReadOnlyList<SpecFault> Errors, DateTimeOffset At, string? Schedule = null)
 {
-    /// <summary>For the inbox, the ETag of the spec; null before version 1.4. For a subscribed refresh, a hash of its sources.</summary>
+    /// <summary>For the inbox, the ETag of the spec. For a subscribed refresh, a hash of its sources.</summary>
     [JsonInclude]
     internal string? SourceVersion { get; init; }
 }

@@ -13,7 +13,7 @@ internal sealed record StoredUsers(string Salt, IReadOnlyList<StoredUser> Users)
     /// <summary>The keys of removed users, newest first, so that the audit log can name who still uses one; null for none.</summary>
     public IReadOnlyList<RemovedKey>? RemovedKeys { get; init; }
 
-    /// <summary>The names of all removed users. Before version 1.5, only <see cref="RemovedKeys"/> had the latest.</summary>
+    /// <summary>The names of all removed users; null for none.</summary>
     public IReadOnlyList<string>? RemovedNames { get; init; }
 
     /// <summary>Nobody yet.</summary>
@@ -32,11 +32,11 @@ internal sealed record StoredUsers(string Salt, IReadOnlyList<StoredUser> Users)
     public StoredUsers Remove(StoredUser user) => Without(user.Name) with
     {
         RemovedKeys = [.. user.Keys.Select(key => new RemovedKey(key.Hash, user.Name)).Concat(RemovedKeys ?? []).Take(MaxRemovedKeys)],
-        RemovedNames = [.. FormerNames().Append(user.Name).Distinct(StringComparer.OrdinalIgnoreCase)],
+        RemovedNames = [.. (RemovedNames ?? []).Append(user.Name).Distinct(StringComparer.OrdinalIgnoreCase)],
     };
 
     /// <summary>Whether a removed user had a name, without regard to case.</summary>
-    public bool WasRemoved(string name) => FormerNames().Contains(name, StringComparer.OrdinalIgnoreCase);
+    public bool WasRemoved(string name) => RemovedNames?.Contains(name, StringComparer.OrdinalIgnoreCase) == true;
 
     /// <summary>The name of the removed user whose key this was; null if there is none.</summary>
     public string? RemovedUserOf(string key)
@@ -59,8 +59,6 @@ internal sealed record StoredUsers(string Salt, IReadOnlyList<StoredUser> Users)
         }
         return null;
     }
-
-    private IEnumerable<string> FormerNames() => (RemovedNames ?? []).Concat((RemovedKeys ?? []).Select(key => key.User));
 }
 
 /// <summary>Somebody with a key.</summary>
