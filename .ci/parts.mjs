@@ -19,7 +19,7 @@ const parts = {
   dashboard: { classes: [/EndToEnd\.Dashboard\./], needs: 'chromium' },
   failover: { classes: [/\.Cluster\.(Elastic\.|FaultSchedule|Recovery|QueueFailure|ClusterCrash)/], needs: '' },
   cluster: { classes: [/\.Cluster\./], needs: '' },
-  streams: { classes: [/\.(Streams|EventHubs|Kafka|Released)\./], needs: 'postgres' },
+  streams: { classes: [/\.(Streams|EventHubs|Kafka|Released)\./], needs: 'postgres clients' },
   crashes: { classes: [/\.Faults\./], needs: '' },
   postgres: { classes: [/\.(Gateway|Postgres|PostgresDialect)\./], needs: 'clients jdbc tools postgres' },
   sql: { classes: [/\.(Sql|Batch)\./], needs: 'postgres' },
