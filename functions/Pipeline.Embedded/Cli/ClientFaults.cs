@@ -22,9 +22,6 @@ internal sealed class ClientFaults : IClientFaults
 
     public Exception NotPipeline(Uri app, HttpResponseMessage response, Exception? cause) => new CliException(AppFaults.NotPipeline(app, response, cause?.Message), cause);
 
-    public Exception TooOld(Uri app) =>
-        new CliException(CliFault.Conflict($"The app at {app} is older than this program and cannot export files.", "Redeploy it, or get the first rows with --top N."));
-
     public Exception Invalid(string message) => new CliException(CliFault.Usage(message));
 
     public bool IsUnreachable(Exception exception) => exception is CliException { Fault.ExitCode: ExitCode.Unreachable };

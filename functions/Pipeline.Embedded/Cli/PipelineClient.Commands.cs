@@ -8,18 +8,8 @@ internal sealed partial class PipelineClient
 {
     private const string SnapshotsPath = "api/command-files";
 
-    public async Task<SnapshotSettings> GetSnapshotSettingsAsync(CancellationToken ct)
-    {
-        try
-        {
-            return await SendAsync(HttpMethod.Get, SnapshotsPath, null, CliJson.Default.SnapshotSettings, ct);
-        }
-        catch (CliException e) when (e.Fault.Status is 404 or 405)
-        {
-            throw new CliException(CliFault.Conflict("The app is older than version 1.3, and cannot receive this command job.",
-                "Upgrade it, or use the command line of its version."), e);
-        }
-    }
+    public Task<SnapshotSettings> GetSnapshotSettingsAsync(CancellationToken ct) =>
+        SendAsync(HttpMethod.Get, SnapshotsPath, null, CliJson.Default.SnapshotSettings, ct);
 
     public Task<SnapshotReceipt> AddSnapshotAsync(byte[] manifest, bool isPrivate, CancellationToken ct) =>
         SendAsync(HttpMethod.Post, AreaPath(isPrivate), new ByteArrayContent(manifest), CliJson.Default.SnapshotReceipt, ct);

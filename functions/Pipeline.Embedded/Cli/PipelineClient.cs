@@ -19,7 +19,7 @@ internal sealed partial class PipelineClient(HttpClient http) : Client.PipelineC
     public Task<DataLineage.LineageView> GetLineageAsync(CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, "api/lineage", null, CliJson.Default.LineageView, cancellationToken);
 
-    /// <summary>The datasets, with which of them are copies. An older app marks none.</summary>
+    /// <summary>The datasets, with which of them are copies.</summary>
     public Task<Storage.DatasetView[]> ListDatasetDetailsAsync(CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, "api/datasets?details=1", null, CliJson.Default.DatasetViewArray, cancellationToken);
 

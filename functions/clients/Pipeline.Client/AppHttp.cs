@@ -25,8 +25,11 @@ internal static class AppHttp
             last.InnerHandler = handler;
         return new HttpClient(outer ?? (HttpMessageHandler)handler)
         {
-            BaseAddress = url.AbsolutePath.EndsWith('/') ? url : new Uri(url.AbsoluteUri + "/"),
+            BaseAddress = BaseOf(url),
             Timeout = Timeout.InfiniteTimeSpan,
         };
     }
+
+    /// <summary>An app's address, as relative ones are resolved against it.</summary>
+    public static Uri BaseOf(Uri url) => url.AbsolutePath.EndsWith('/') ? url : new Uri(url.AbsoluteUri + "/");
 }

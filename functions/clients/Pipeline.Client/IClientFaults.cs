@@ -18,9 +18,6 @@ internal interface IClientFaults
     /// <summary>Something answered, but not as an app does.</summary>
     Exception NotPipeline(Uri app, HttpResponseMessage response, Exception? cause);
 
-    /// <summary>The app is of a version that does not know what was asked for.</summary>
-    Exception TooOld(Uri app);
-
     /// <summary>What was asked for cannot be sent.</summary>
     Exception Invalid(string message);
 

@@ -116,8 +116,7 @@ public partial class PipelineClient
     internal Task<UploadedFile> UploadFileAsync(
         DatasetUpload upload, string path, HttpContent? file, string? sha256, CancellationToken cancellationToken = default)
     {
-        // Version 1.0 of the app knows only 'wait'.
-        var own = new[] { upload.Replaces ? "wait=1" : null, sha256 is null ? null : $"sha256={sha256}" }.OfType<string>();
+        var own = sha256 is null ? [] : new[] { $"sha256={sha256}" }.AsEnumerable();
         if (upload.HasLog)
             own = own.Append("log=1");
         if (upload.Overwrites is { } etag)

@@ -138,17 +138,11 @@ public partial class PipelineClient
     private static string FormatQuery(ResultFormat format, bool forExcel, int? top) =>
         string.Create(CultureInfo.InvariantCulture, $"format={format.ToString().ToLowerInvariant()}{(forExcel ? "&excel=1" : "")}{(top is null ? "" : $"&top={top}")}");
 
-    private Task<bool> SaveAsync(string path, Stream target, CancellationToken cancellationToken) => ExchangeAsync(HttpMethod.Get, path, null, async (response, token) =>
-    {
-        await response.Content.CopyToAsync(target, token).ConfigureAwait(false);
-        return true;
-    }, cancellationToken);
+    private Task<bool> SaveAsync(string path, Stream target, CancellationToken cancellationToken) =>
+        ExchangeAsync(HttpMethod.Get, path, null, (response, token) => CopyAsync(response, target, token), cancellationToken);
 
-    private protected async Task<bool> CopyAsync(HttpResponseMessage response, Stream target, CancellationToken cancellationToken)
+    private protected static async Task<bool> CopyAsync(HttpResponseMessage response, Stream target, CancellationToken cancellationToken)
     {
-        // Version 1.0.0 knows no formats, and gives the first rows.
-        if (response.Content.Headers.ContentType?.MediaType == "application/json")
-            throw _faults.TooOld(Address);
         await response.Content.CopyToAsync(target, cancellationToken).ConfigureAwait(false);
         return true;
     }

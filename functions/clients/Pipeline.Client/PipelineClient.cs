@@ -58,7 +58,9 @@ public partial class PipelineClient : IDisposable
     internal static HttpClient CreateHttp(Uri address, string? key, DelegatingHandler? handler = null)
     {
         ArgumentNullException.ThrowIfNull(address);
-        var http = AppHttp.Create(address, inner => inner.AutomaticDecompression = DecompressionMethods.All, handler);
+        var check = new VersionCheck(AppHttp.BaseOf(address));
+        if (handler is not null) check.InnerHandler = handler;
+        var http = AppHttp.Create(address, inner => inner.AutomaticDecompression = DecompressionMethods.All, check);
         if (!string.IsNullOrEmpty(key))
             http.DefaultRequestHeaders.Add("x-functions-key", key);
         return http;

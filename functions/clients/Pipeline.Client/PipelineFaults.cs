@@ -32,9 +32,6 @@ internal sealed class PipelineFaults : IClientFaults
         + "API response. Check the URL and the app's log.",
         response.StatusCode, inner: cause);
 
-    public Exception TooOld(Uri app) => new PipelineException(
-        $"The app at {app} is older than this client and does not support this operation. Redeploy it.");
-
     public Exception Invalid(string message) => new ArgumentException(message);
 
     public bool IsUnreachable(Exception exception) => exception is PipelineException { IsUnreachable: true };

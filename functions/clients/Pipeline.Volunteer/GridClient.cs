@@ -19,7 +19,6 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
     private static readonly TimeSpan s_answerWithin = TimeSpan.FromSeconds(100);
 
     private volatile string? _token;
-    private volatile bool _sendsBearer = true;
 
     public Uri Address => http.BaseAddress!;
 
@@ -136,32 +135,16 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
         }
     }
 
-    // Earlier servers read only Authorization, so the token goes in both headers until something in front of the app rejects that one.
+    // App Service authentication may reject a bearer token before the app sees it, so the token has a header of its own.
     private async Task<HttpResponseMessage> SendAsync(
         HttpMethod method, string path, Func<HttpContent>? body, long? from, string? token, CancellationToken cancellationToken)
     {
-        var asBearer = _sendsBearer;
-        var response = await AttemptAsync(asBearer);
-        if (token is null || !asBearer || response.StatusCode != HttpStatusCode.Unauthorized
-            || response.Content.Headers.ContentType?.MediaType == "application/problem+json")
-            return response;
-        response.Dispose();
-        response = await AttemptAsync(bearer: false);
-        if (response.IsSuccessStatusCode)
-            _sendsBearer = false;
-        return response;
-
-        async Task<HttpResponseMessage> AttemptAsync(bool bearer)
-        {
-            using var request = new HttpRequestMessage(method, path) { Content = body?.Invoke() };
-            if (from is { } first)
-                request.Headers.Range = new RangeHeaderValue(first, null);
-            if (token is not null)
-                request.Headers.Add(VolunteerToken.Header, token);
-            if (token is not null && bearer)
-                request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
-            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-        }
+        using var request = new HttpRequestMessage(method, path) { Content = body?.Invoke() };
+        if (from is { } first)
+            request.Headers.Range = new RangeHeaderValue(first, null);
+        if (token is not null)
+            request.Headers.Add(VolunteerToken.Header, token);
+        return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
     }
 
     private static async Task<T> ReadAsync<T>(HttpResponseMessage response, CancellationTokenSource limit, CancellationToken cancellationToken) where T : class

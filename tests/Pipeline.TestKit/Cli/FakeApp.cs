@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Pipeline.Client;
 using Pipeline.Tests.Http;
 
 namespace Pipeline.Tests.Cli;
@@ -50,6 +51,8 @@ internal sealed class FakeApp : IAsyncDisposable
 
     private async Task HandleAsync(HttpContext http)
     {
+        http.Response.Headers[VersionCheck.Header] = $"{VersionCheck.Own}";
+        if (http.Request.Path == "/api/problems") return;
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
         using var reader = new StreamReader(http.Request.Body, System.Text.Encoding.Latin1);
         // Upload ids and folders are random, so the terms of an upload are left out of the line.

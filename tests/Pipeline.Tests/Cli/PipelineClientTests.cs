@@ -44,7 +44,7 @@ public sealed class PipelineClientTests : IAsyncLifetime
         {
             using var body = new MemoryStream();
             await http.Request.Body.CopyToAsync(body);
-            received.Add((http.Request.ContentLength, body.Length));
+            if (http.Request.Path != "/api/problems") received.Add((http.Request.ContentLength, body.Length));
         });
         using var client = PipelineClient.Create(new Uri(server.Url), "key");
         using var whole = new Pipeline.Client.FileUpload(folder["part"], 0, Length, _ => { });

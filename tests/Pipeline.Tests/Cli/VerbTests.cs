@@ -258,15 +258,6 @@ public sealed class VerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Result_OfAnAppThatKnowsNoFormats_SaysSo()
-    {
-        _app.On("GET /api/jobs/j1/result?format=csv", Json.Result);
-        var run = await RunAsync("result", "j1", "--save", "rows.csv");
-        Assert.Contains("is older than this program", run.Error, StringComparison.Ordinal);
-        Assert.False(File.Exists(_folder["rows.csv"]));
-    }
-
-    [Fact]
     public async Task Result_SaveWhereNothingCanBeWritten_SaysWhy()
     {
         _app.On("GET /api/jobs/j1/result?format=csv", Json.ResultCsv, contentType: "text/csv");

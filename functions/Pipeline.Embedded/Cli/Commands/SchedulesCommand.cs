@@ -51,14 +51,7 @@ internal sealed class SchedulesCommand : Verb
         var schedule = await client.GetScheduleAsync(name, context.Interrupted);
         ScheduleText.Answer(context, schedule);
         if (schedule.Last is null || context.Settings.Output != OutputFormat.Table) return;
-        try
-        {
-            ScheduleText.WriteRecent(context, await client.ListScheduleRunsAsync(name, context.Interrupted));
-        }
-        catch (CliException e) when (e.Fault.ExitCode == ExitCode.NotFound)
-        {
-            // An app of an earlier version knows only the last run.
-        }
+        ScheduleText.WriteRecent(context, await client.ListScheduleRunsAsync(name, context.Interrupted));
     }
 
     private static ActionCommand Act(string verb, string description, string done, Func<PipelineClient, string, CancellationToken, Task> act) =>

@@ -56,7 +56,6 @@ internal static class AppChecks
                 findings.Add(Finding.Warning(Area, "encryption", $"the key is sent to {url} unencrypted", "Use https."));
             if (response.Headers.Date is { } there)
                 findings.Add(Clock(Area, there, time));
-            // Earlier versions do not have the route.
             using var health = await http.GetAsync(new Uri("api/health", UriKind.Relative), cancellationToken);
             if (health.StatusCode == HttpStatusCode.OK)
                 findings.Add(Finding.Ok(Area, "health", "the store and the task hub respond"));

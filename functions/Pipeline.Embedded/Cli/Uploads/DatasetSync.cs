@@ -54,7 +54,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
             }
         }
 
-        if (listed is null) await QueryCopies.ReserveAsync(context, client, name);
+        if (listed is null) await client.ReserveCopyAsync(name, context.Interrupted);
         await UploadAllAsync("", replace: listed is not null || local.IsGlob);
     }
 

@@ -43,7 +43,7 @@ internal sealed class NetCdfSync(CliContext context, PipelineClient client, stri
         var sent = _receipts.Find(name, "") is { Options: NetCdfCopy.FileName } receipt && await IsStoredAsync() ? receipt.Files : [];
         var changed = files.Where((file, i) => sent.GetValueOrDefault(Fingerprint.Of(file.Path))?.Sha256 != checksums[i]).ToList();
         if (changed.Count == 0) return;
-        if (sent.Count == 0) await QueryCopies.ReserveAsync(context, client, name);
+        if (sent.Count == 0) await client.ReserveCopyAsync(name, context.Interrupted);
         // An upload that is cut short leaves files that no receipt describes.
         _receipts.Delete(name, "");
         await new DatasetUploader(client).UploadFileAsync(local with { Files = changed }, name, context);

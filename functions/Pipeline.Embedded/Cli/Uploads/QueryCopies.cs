@@ -23,20 +23,6 @@ internal static class QueryCopies
     public static string SuffixOf(string path) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{s_user.Value}\n{path}")).AsSpan(0, 8));
 
-    /// <summary>Makes a copy private, before its first file is uploaded.</summary>
-    public static async Task ReserveAsync(CliContext context, PipelineClient client, string dataset)
-    {
-        try
-        {
-            await client.ReserveCopyAsync(dataset, context.Interrupted);
-        }
-        catch (CliException e) when (e.Fault.Status is 404 or 405)
-        {
-            throw new CliException(CliFault.InvalidInput(
-                "The app is older than version 1.3, so every user could read its copy of the file.", "Upgrade it, or upload the file."), e);
-        }
-    }
-
     /// <summary>Records that a spec is about to use its copies. Unless it is a single query, it may run again much later, as a
     /// scheduled workflow does, so its copies never expire.</summary>
     /// <param name="context">The command.</param>

@@ -50,14 +50,11 @@ internal sealed class QueryApi : IDisposable
 
     public string Key { get; }
 
-    /// <summary>False for an app of an earlier version, which takes only the text of a query.</summary>
-    public bool KnowsSessions { get; private set; } = true;
-
     /// <summary>Whether the session may own temporary tables. Until then, the app need not look for any.</summary>
     public bool HasTemporaryTables { get; set; }
 
-    /// <summary>Whether transactions are wanted, and the app has them.</summary>
-    public bool HasTransactions { get; private set; }
+    /// <summary>Whether statements between BEGIN and COMMIT are staged.</summary>
+    public bool HasTransactions { get; private init; }
 
     /// <summary>The app's transaction, in which all statements run; null for none.</summary>
     public string? Transaction { get; set; }
@@ -73,13 +70,12 @@ internal sealed class QueryApi : IDisposable
     {
         if (key.Length == 0 || key.AsSpan().ContainsAnyExceptInRange('!', '~'))
             throw new PgException(SqlState.InvalidPassword, "The password must be a key of the app: see 'pipeline users add'.");
-        var api = new QueryApi(options.App, key, settings);
+        var api = new QueryApi(options.App, key, settings) { HasTransactions = options.HasTransactions };
         try
         {
-            api.HasTransactions = options.HasTransactions && await api.ProbeTransactionsAsync(ct);
             if (!api.HasTransactions) settings.RequireReadCommitted();
-            if (!api.HasTransactions) await api.ProbeAsync(ct);
-            if (api.KnowsSessions) settings.User = await api.ReadUserAsync(ct);
+            await api.DescribeAsync(AppSql.Generated("SELECT 1"), ct);
+            settings.User = await api.ReadUserAsync(ct);
             return api;
         }
         catch
@@ -100,19 +96,12 @@ internal sealed class QueryApi : IDisposable
     public async Task<IReadOnlyList<CatalogSchema>> ListSchemasAsync(CancellationToken ct)
     {
         var path = Transaction is null ? "api/catalog/schemas" : $"api/catalog/schemas?transaction={Transaction}";
-        return KnowsSessions ? await ReadAsync<List<CatalogSchema>>(SendAsync(path, null, ct), ct) : [new("public", null)];
+        return await ReadAsync<List<CatalogSchema>>(SendAsync(path, null, ct), ct);
     }
 
     /// <summary>The privileges of the session's user, or of all.</summary>
-    public async Task<IReadOnlyList<UserPrivileges>> ListPrivilegesAsync(bool ofAll, CancellationToken ct)
-    {
-        using var response = await GuardAsync(_http.GetAsync(new Uri($"api/privileges?all={(ofAll ? 1 : 0)}", UriKind.Relative), ct));
-        if (response.StatusCode != HttpStatusCode.NotFound) return await ReadAsync<List<UserPrivileges>>(CheckAsync(response, ct), ct);
-        if (ofAll) throw TooOld("the privileges of other users");
-        Warnings.Enqueue("The app is too old to tell other privileges than SELECT. Upgrade it.");
-        var readable = (await ListTablesAsync(ct)).Where(table => table.Schema != Sql.SchemaNames.Temporary);
-        return [new(_settings.User, readable.ToDictionary(table => table.Name, _ => "SELECT"), new Dictionary<string, string>())];
-    }
+    public async Task<IReadOnlyList<UserPrivileges>> ListPrivilegesAsync(bool ofAll, CancellationToken ct) =>
+        await ReadAsync<List<UserPrivileges>>(SendAsync($"api/privileges?all={(ofAll ? 1 : 0)}", null, ct), ct);
 
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(AppSql sql, CancellationToken ct) =>
         (await ReadAsync<JobResult>(SendAsync("api/query?describe=1", BodyOf(sql), ct), ct)).Columns;
@@ -120,7 +109,6 @@ internal sealed class QueryApi : IDisposable
     /// <summary>Completes the types of a statement's parameters.</summary>
     public async Task<IReadOnlyList<string>> InferAsync(AppSql sql, IReadOnlyList<string> known, CancellationToken ct)
     {
-        if (!KnowsSessions) return known;
         var body = BodyOf(sql) with { ParameterTypes = known };
         return (await ReadAsync<JobResult>(SendAsync("api/query?describe=1", body, ct), ct)).ParameterTypes ?? known;
     }
@@ -186,54 +174,19 @@ internal sealed class QueryApi : IDisposable
 
     public void Dispose() => _client.Dispose();
 
-    private async Task<bool> ProbeTransactionsAsync(CancellationToken ct)
-    {
-        try
-        {
-            await ReadAsync<JobResult>(SendAsync("api/query?describe=1", new Body("SELECT 1") { Transaction = NewTransaction }, ct), ct);
-            return true;
-        }
-        catch (PgException e) when (e.State == SqlState.Invalid)
-        {
-            Warnings.Enqueue("The app is too old for transactions, so each statement commits by itself. Upgrade it.");
-            return false;
-        }
-    }
-
-    private async Task ProbeAsync(CancellationToken ct)
-    {
-        var probe = new Body("SELECT 1");
-        try
-        {
-            await ReadAsync<JobResult>(SendAsync("api/query?describe=1", probe with { Dialect = "duckdb" }, ct), ct);
-        }
-        catch (PgException e) when (e.State == SqlState.Invalid)
-        {
-            await ReadAsync<JobResult>(SendAsync("api/query?describe=1", probe, ct), ct);
-            KnowsSessions = false;
-            if (_settings.IsPostgres) throw TooOld("--postgres-port");
-        }
-    }
-
     private async Task<string> ReadUserAsync(CancellationToken ct) =>
         (await ReadAsync<JsonElement>(SendAsync("api/me", null, ct), ct)).GetProperty("currentUser").GetString()!;
 
-    private Body BodyOf(AppSql sql)
+    private Body BodyOf(AppSql sql) => new(sql.Text)
     {
-        if (!KnowsSessions) return _settings.SearchPath.Contains("public") ? new Body(sql.Text) : throw TooOld("this search_path");
-        return new Body(sql.Text)
-        {
-            Dialect = sql.Dialect,
-            TimeZone = sql.Dialect == "postgres" ? _settings.Style.Zone.Name : null,
-            SearchPath = _settings.SearchPath,
-            Database = _settings.Database,
-            Session = HasTemporaryTables ? _sessionId : null,
-            Transaction = sql.IsOutsideTransaction ? null : Transaction,
-            Isolation = sql.IsOutsideTransaction || Transaction is null ? null : _settings.HigherIsolation,
-        };
-    }
-
-    private static PgException TooOld(string feature) => PgException.Unsupported($"The app is too old for {feature}. Upgrade it.");
+        Dialect = sql.Dialect,
+        TimeZone = sql.Dialect == "postgres" ? _settings.Style.Zone.Name : null,
+        SearchPath = _settings.SearchPath,
+        Database = _settings.Database,
+        Session = HasTemporaryTables ? _sessionId : null,
+        Transaction = sql.IsOutsideTransaction ? null : Transaction,
+        Isolation = sql.IsOutsideTransaction || Transaction is null ? null : _settings.HigherIsolation,
+    };
 
     private async Task<IReadOnlyDictionary<string, long>> WriteOnceAsync(AppSql sql, CancellationToken ct)
     {

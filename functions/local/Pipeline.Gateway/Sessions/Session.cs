@@ -132,6 +132,6 @@ internal sealed class Session(QueryApi api, SessionSettings settings, Action<str
     {
         sql = await SessionFunctions.InlineAsync(sql, this, ct);
         return settings.IsPostgres ? new AppSql(sql.ToString().TrimStart(), "postgres")
-            : new AppSql(Dialect.ForApp(sql, api.KnowsSessions), "duckdb-warn");
+            : new AppSql(Dialect.ForApp(sql), "duckdb-warn");
     }
 }

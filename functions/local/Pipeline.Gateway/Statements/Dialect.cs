@@ -3,17 +3,14 @@ namespace Pipeline.Gateway;
 /// <summary>For the port with DuckDB's dialect, translates only what drivers write by themselves.</summary>
 internal static class Dialect
 {
-    /// <summary>The text for the query API. An app without schemas calls its only one main.</summary>
-    public static string ForApp(SqlTokenList statement, bool hasSchemas)
+    /// <summary>The text for the query API.</summary>
+    public static string ForApp(SqlTokenList statement)
     {
         var sql = WithPostgresLiterals(statement.Compact());
         for (var i = 0; i < sql.Count; i++)
         {
             if (sql[i + 1] != "." || sql[i - 1] == "." || sql.IsString(i)) continue;
-            var isUnknown = !hasSchemas && sql.Name(i) == "public";
-            if (sql.Name(i) == "pg_catalog" || (isUnknown && sql[i + 3] == ".")) sql.Remove(i, 2);
-            // Were it a struct and no schema, main is an error, while no prefix could mean another column.
-            else if (isUnknown) sql[i] = "main";
+            if (sql.Name(i) == "pg_catalog") sql.Remove(i, 2);
         }
 
         return sql.ToString().TrimStart();

@@ -29,7 +29,7 @@ internal sealed class ResultRows : IDisposable
             await file.ReadExactlyAsync(new byte[8], ct);
             var reader = new ArrowStreamReader(file);
             var columns = (await reader.GetSchema(ct)).FieldsList.Select(field => ArrowColumns.Find(field)
-                ?? throw PgException.Unsupported("The app is older than this endpoint. Upgrade it."));
+                ?? throw PgException.Unsupported($"This endpoint cannot send column '{field.Name}'. Cast it to text."));
             return new ResultRows(reader, [.. columns.Select(column => PgColumn.Of(column.Name, column.Type))]);
         }
         catch

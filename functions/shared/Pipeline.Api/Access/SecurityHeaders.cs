@@ -11,6 +11,8 @@ public static class SecurityHeaders
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; font-src 'self'; connect-src 'self'; " +
         "manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 
+    private static readonly string s_version = Client.VersionCheck.Own.ToString();
+
     /// <summary>For an answer of the API, before it is written: it is data, for nobody to keep, to guess the type of, or to run.</summary>
     public static void Set(HttpResponse response)
     {
@@ -25,6 +27,7 @@ public static class SecurityHeaders
         headers["Permissions-Policy"] = "camera=(), geolocation=(), microphone=(), payment=(), usb=()";
         headers.ContentSecurityPolicy = Nothing;
         headers.CacheControl = "no-store";
+        headers[Client.VersionCheck.Header] = s_version;
         // For localhost, it would make browsers refuse plain HTTP on every other port of the machine, too.
         if (response.HttpContext.Request is { IsHttps: true, Host.Host: not "localhost" })
             headers.StrictTransportSecurity = "max-age=31536000; includeSubDomains";

@@ -46,25 +46,9 @@ public sealed class RegionAppsTests
         var reply = await apps.AskAsync("westeurope", "by-ward", default);
 
         Assert.Equal(expected, reply.State);
-        Assert.Contains("Authorization: Bearer a-key", await answering, StringComparison.Ordinal);
+        Assert.Contains("x-pipeline-token: a-key", await answering, StringComparison.Ordinal);
         if (status.StartsWith("409", StringComparison.Ordinal))
             Assert.Equal("The budget is spent.", reply.Reason);
-    }
-
-    [Fact]
-    public async Task Ask_AnAppWhosePlatformRejectsTheBearerToken_SendsTheKeyInItsOwnHeader()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        using var apps = Apps($"http://127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}", "a-key");
-
-        var reply = apps.AskAsync("westeurope", "by-ward", default);
-        await AnswerAsync(listener, "HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
-        var second = await AnswerAsync(listener, "HTTP/1.1 202 Accepted\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
-
-        Assert.Equal(RegionState.Working, (await reply).State);
-        Assert.Contains("x-pipeline-token: a-key", second, StringComparison.Ordinal);
-        Assert.DoesNotContain("Authorization", second, StringComparison.Ordinal);
     }
 
     private static RegionApps Apps(string url, string? key) => RegionApps.Read(new ConfigurationBuilder()

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 
@@ -61,7 +60,9 @@ public sealed class RegionApps : IDisposable
         var address = new Uri(app.Address, $"api/releases/{Uri.EscapeDataString(release)}/totals");
         try
         {
-            using var response = await PostAsync(address, app.Key, cancellationToken);
+            // App Service authentication may reject a bearer token before the app sees it.
+            using var request = new HttpRequestMessage(HttpMethod.Post, address) { Headers = { { VolunteerToken.Header, app.Key } } };
+            using var response = await _http.SendAsync(request, cancellationToken);
             if (response.StatusCode == HttpStatusCode.Accepted)
                 return new RegionReply(RegionState.Working, "it is still aggregating");
             if (response.StatusCode == HttpStatusCode.OK)
@@ -84,22 +85,6 @@ public sealed class RegionApps : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
-
-    // Earlier versions read only a bearer token, which App Service authentication may reject before the app sees it.
-    private async Task<HttpResponseMessage> PostAsync(Uri address, string key, CancellationToken cancellationToken)
-    {
-        var response = await SendAsync(new AuthenticationHeaderValue("Bearer", key));
-        if (response.StatusCode != HttpStatusCode.Unauthorized) return response;
-        response.Dispose();
-        return await SendAsync(null);
-
-        async Task<HttpResponseMessage> SendAsync(AuthenticationHeaderValue? authorization)
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Post, address) { Headers = { Authorization = authorization } };
-            request.Headers.Add(VolunteerToken.Header, key);
-            return await _http.SendAsync(request, cancellationToken);
-        }
-    }
 
     private static async Task<string> ReasonAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
