@@ -23,7 +23,8 @@ internal sealed class PeerTimes(SqlPeer peer, string? version)
         foreach (var (name, sql) in suite.Queries)
         {
             var result = times._results[name] = await MeasureAsync(script, new { tables = suite.Tables, sql }, rounds, cancellationToken);
-            await Console.Error.WriteLineAsync($"{peer.Name}, query {name}: {times.Cell(name)} {result.Message ?? "ms"}");
+            await Console.Error.WriteLineAsync(
+                $"{peer.Name}, query {name}: {times.Cell(name)} {result.Message ?? "ms"}", cancellationToken);
         }
 
         return times;

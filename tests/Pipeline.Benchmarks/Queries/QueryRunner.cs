@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Pipeline.Api;
 using Pipeline.Benchmarks.Measuring;
 using Pipeline.Client;
 using Pipeline.Jobs;
@@ -59,7 +58,7 @@ internal sealed class QueryRunner(PipelineClient client, Func<string, Cancellati
             await File.WriteAllTextAsync(path, JsonSerializer.Serialize(job, Responses.Json), cancellationToken);
         }
 
-        var statistics = job.Output!.Statistics;
+        var statistics = job!.Output!.Statistics;
         return new QueryResult(
             query.Name, samples["job"], samples["duckdb"], samples["planning"], usage, job.Progress!.Stages, statistics["tasks"],
             statistics["activities"], statistics["bytesRead"], statistics.GetValueOrDefault("bytesShuffled"), isEqual);

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Api;
 using Pipeline.Benchmarks.Cluster;
 using Pipeline.Benchmarks.Measuring;
 using Pipeline.Benchmarks.Queries;
