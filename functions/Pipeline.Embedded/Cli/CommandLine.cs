@@ -114,6 +114,10 @@ internal sealed class CommandLine
         {
             return Fail(CliFault.Interrupted("Interrupted."));
         }
+        catch (System.Text.DecoderFallbackException)
+        {
+            return Fail(CliFault.InvalidInput("The input is not UTF-8.", "Convert it to UTF-8."));
+        }
         catch (InsufficientExecutionStackException e)
         {
             return Fail(CliFault.InvalidInput(e.Message));

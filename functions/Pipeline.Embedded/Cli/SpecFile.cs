@@ -68,7 +68,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
                 : ReadBoundedAsync(stream, cancellationToken, isQuery ? Sql.SqlParser.MaxBytes : SpecJson.MaxBytes));
             var folder = isProject ? path : standardInput ? environment.WorkingFolder : Path.GetDirectoryName(path)!;
             if (isQuery)
-                return await QueryFile.ToSpecAsync(Encoding.UTF8.GetString(SpecJson.ToUtf8(json).Span),
+                return await QueryFile.ToSpecAsync(SpecJson.TextOf(json),
                     standardInput ? "query" : Path.GetFileNameWithoutExtension(path), parameters, folder, cancellationToken, lines);
             if (parameters.Count > 0)
                 json = WithParameters(json, parameters);

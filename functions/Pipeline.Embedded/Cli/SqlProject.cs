@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -41,7 +40,7 @@ internal static partial class SqlProject
             step["file"] = file;
             steps[name] = step;
             own.Remove(name);
-            var sql = Encoding.UTF8.GetString(SpecJson.ToUtf8(await ReadAsync(folder, file, ct)).Span);
+            var sql = SpecJson.TextOf(await ReadAsync(folder, file, ct));
             foreach (Match comment in CheckComment().Matches(sql))
                 ((step["checks"] ??= new JsonArray()) as JsonArray)?.Add((JsonNode)comment.Groups[1].Value.Trim());
             // On the query's first line, so that errors have the line numbers of the file.

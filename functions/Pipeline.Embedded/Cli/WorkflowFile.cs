@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Jobs;
@@ -64,7 +63,7 @@ internal static class WorkflowFile
                 : throw new SpecException("", $"{file} must hold a job spec, which is a JSON object.");
         }
         // Finding the tables needs no values. The workflow supplies them.
-        var sql = Encoding.UTF8.GetString(SpecJson.ToUtf8(content).Span);
+        var sql = SpecJson.TextOf(content);
         var unset = new JsonObject(StepTemplate.ParametersOf(sql).Select(name => KeyValuePair.Create(name, (JsonNode?)null)));
         var query = await QueryFile.ToSpecAsync(sql, step, unset, folder, cancellationToken);
         var job = JsonObject.Create(query.Document)!;

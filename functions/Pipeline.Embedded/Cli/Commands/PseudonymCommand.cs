@@ -32,7 +32,7 @@ internal sealed class PseudonymCommand : Verb
     public static async Task<string> ReadAsync(CliContext context, string value)
     {
         if (value != "-") return value;
-        using var reader = new StreamReader(context.Environment.OpenInput());
+        using var reader = StrictText.Read(context.Environment.OpenInput());
         return (await reader.ReadToEndAsync(context.Interrupted)).TrimEnd('\r', '\n');
     }
 }

@@ -20,7 +20,7 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
     /// <exception cref="CliException">One has failed, or there is none.</exception>
     public async Task ReadAsync()
     {
-        using var input = new StreamReader(context.Environment.OpenInput());
+        using var input = StrictText.Read(context.Environment.OpenInput());
         var (text, count) = (new StringBuilder(), 0);
         while (await input.ReadLineAsync(context.Interrupted) is { } line)
         {
@@ -48,7 +48,7 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
         // The line editor needs room, and some pseudo-terminals report a size of zero.
         if (console.BufferWidth < MinEditorWidth || console.WindowHeight < 1)
         {
-            using var input = new StreamReader(context.Environment.OpenInput());
+            using var input = StrictText.Read(context.Environment.OpenInput());
             await PromptAsync(() => ReadPlainAsync(input));
             return;
         }

@@ -6,9 +6,6 @@ namespace Pipeline.Embedded.Cli.Sending;
 /// <summary>Makes an event of each line as it arrives, without checking it: a pipe may never end.</summary>
 internal static class RawEvents
 {
-    // A replacement character would merge different values.
-    private static readonly UTF8Encoding s_strict = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
-
     /// <summary>Reads a stream.</summary>
     /// <param name="stream">The text, in UTF-8 unless it has a byte order mark.</param>
     /// <param name="name">What faults call it.</param>
@@ -18,7 +15,7 @@ internal static class RawEvents
     public static async IAsyncEnumerable<EventToSend> ReadAsync(
         Stream stream, string name, HubReaders readers, EventFields fields, [EnumeratorCancellation] CancellationToken ct)
     {
-        using var text = new StreamReader(stream, s_strict, detectEncodingFromByteOrderMarks: true, bufferSize: 64 << 10);
+        using var text = StrictText.Read(stream);
         for (var number = 1L; ; number++)
         {
             string? line;

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Sql;
@@ -41,7 +40,7 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
     public static QueryInput Read(ReadOnlyMemory<byte> body)
     {
         body = SpecJson.ToUtf8(body);
-        if (!QuerySpec.IsJson(body.Span)) return new QueryInput(Encoding.UTF8.GetString(body.Span), []);
+        if (!QuerySpec.IsJson(body.Span)) return new QueryInput(SpecJson.TextOf(body), []);
         var faults = new List<SpecFault>();
         var reader = SpecReader.Open(SpecJson.Parse(body), faults);
         var sql = reader.Read(Fields.Query);

@@ -62,6 +62,14 @@ public static class SpecJson
         _ => json,
     };
 
+    /// <summary>The text of a document that is not JSON, such as a query.</summary>
+    /// <exception cref="SpecException">It is neither UTF-8 nor UTF-16. A replaced character would change the query's values.</exception>
+    internal static string TextOf(ReadOnlyMemory<byte> document)
+    {
+        var utf8 = ToUtf8(document).Span;
+        return Utf8.IsValid(utf8) ? Encoding.UTF8.GetString(utf8) : throw new SpecException("", WrongByte(utf8));
+    }
+
     private static bool FitsWithoutQuery(ReadOnlySpan<byte> json)
     {
         if (json.Length > MaxBytesWithQuery) return false;

@@ -55,6 +55,28 @@ public sealed class TextTableTests : IDisposable
         Assert.Equal(Rows, RowsOf(await ConvertAsync(packed.ToArray(), name: "a.csv.gz")));
     }
 
+    [Theory]
+    [InlineData("a.csv", "utf-8", "city,n\nKöln,1\n")]
+    [InlineData("a.csv", "us-ascii", "city,n\nKöln,1\n")]
+    [InlineData("a.csv", "shift_jis", "city,n\nCafé,1\n")]
+    [InlineData("a.jsonl", "utf-8", "{\"city\":\"Köln\"}\n")]
+    [InlineData("a.log", "utf-8", "Köln\n")]
+    public async Task Convert_AByteThatTheGivenEncodingLacks_IsRejected(string name, string encoding, string text)
+    {
+        var options = TextOptions.None with { Encoding = encoding };
+
+        var e = await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(Encoding.Latin1.GetBytes(text), options, name));
+
+        Assert.Contains("--encoding", e.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("utf-8", "Müller")]
+    [InlineData("latin1", "Müller")]
+    [InlineData("latin1", "a\u00A0b")]
+    public async Task Convert_ShortTextThatTheDetectorAloneMisreads_KeepsItsLetters(string encoding, string value) =>
+        Assert.Equal($"{value}|1", RowsOf(await ConvertAsync(Encoding.GetEncoding(encoding).GetBytes($"name,n\n{value},1\n"))));
+
     [Fact]
     public async Task Convert_FirstRowOfALargeText_IsRead()
     {

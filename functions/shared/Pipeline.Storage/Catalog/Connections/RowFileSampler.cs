@@ -142,7 +142,7 @@ internal sealed class RowFileSampler(
         }
         catch (DamagedFileException e) when (e.InnerException is { } cause)
         {
-            throw new DamagedFileException(name, RowFileOptions.Respell(cause.Message), cause);
+            throw new DamagedFileException(name, RowFileOptions.Respell(TextEncodings.MessageOf(cause)), cause);
         }
     }
 

@@ -84,7 +84,7 @@ internal static class RowFiles
 
     /// <summary>The error for a file at a mounted path.</summary>
     public static DamagedFileException Unreadable(string path, Exception cause) =>
-        new($"{ConnectedStore.FileOf(path)}", RowFileOptions.Respell(cause.Message), cause);
+        new($"{ConnectedStore.FileOf(path)}", RowFileOptions.Respell(TextEncodings.MessageOf(cause)), cause);
 
     /// <summary>Copies the first bytes of one version of a file.</summary>
     public static async Task DownloadAsync(IObjectStore store, string path, string etag, long length, string target, CancellationToken ct)

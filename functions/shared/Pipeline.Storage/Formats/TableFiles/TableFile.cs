@@ -71,7 +71,7 @@ internal static class TableFile
         catch (Exception e) when (
             e is FormatException or InvalidDataException or DecoderFallbackException or SqlException or NotSupportedException)
         {
-            throw new DamagedFileException(path, e.Message, e);
+            throw new DamagedFileException(path, TextEncodings.MessageOf(e), e);
         }
     }
 

@@ -128,7 +128,8 @@ internal static class JsonTable
         var encoding = await TextEncodings.ChooseAsync(file, context, ct);
         await using (var content = PortableFile.OpenRead(file))
         {
-            if (encoding is UTF8Encoding && content.ReadByte() != 0xEF) return file;
+            // Only a detected encoding has been checked against the bytes.
+            if (encoding is UTF8Encoding && context.Options.Encoding is null && content.ReadByte() != 0xEF) return file;
         }
 
         var target = folder.File("utf8.json");

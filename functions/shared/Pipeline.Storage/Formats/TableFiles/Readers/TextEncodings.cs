@@ -11,6 +11,7 @@ internal static class TextEncodings
     static TextEncodings() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 
     /// <summary>The encoding that the options name, or else the detected one, which is reported unless it is Unicode.</summary>
+    /// <remarks>It throws a <see cref="DecoderFallbackException"/> for bytes that it cannot decode.</remarks>
     /// <exception cref="FormatException">The options name none, or the file is not text.</exception>
     public static async Task<Encoding> ChooseAsync(string file, ReadContext context, CancellationToken ct)
     {
@@ -25,8 +26,13 @@ internal static class TextEncodings
         }
 
         if (choice.Value != Encoding.UTF8.WebName) context.Report.Add(choice);
-        return encoding;
+        return Encoding.GetEncoding(encoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
     }
+
+    /// <summary>The message of a reader's error, for the user.</summary>
+    public static string MessageOf(Exception error) => error is not DecoderFallbackException { BytesUnknown: { } bytes } ? error.Message
+        : $"It has bytes that are not text in its encoding: 0x{Convert.ToHexString(bytes)}. Name the right one with --encoding, "
+            + "or repair the file.";
 
     /// <summary>Finds out the encoding of a file. That takes all of it: a name with an accent may be in the last row.</summary>
     /// <exception cref="FormatException">It is no text.</exception>
