@@ -19,6 +19,7 @@ public class NoticesTests
         ["K4os.Compression.LZ4.Streams"] = "MIT",
         ["K4os.Hash.xxHash"] = "MIT",
         ["librdkafka.redist"] = "BSD-2-Clause and others, for librdkafka",
+        ["MAB.DotIgnore"] = "MIT",
         ["Microsoft.ML.OnnxRuntime.Managed"] = "MIT",
         ["SQLite"] = "public domain",
         ["System.Security.Cryptography.ProtectedData"] = "MIT",

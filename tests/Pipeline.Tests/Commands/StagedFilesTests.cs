@@ -33,7 +33,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
     [Fact]
     public async Task Folder_TravelsWithoutWhatIsIgnored_WhichIsNeverOverwritten()
     {
-        _bed.Write(IgnoreFile.Name, "# logs\n*.log\n!keep.log\ncache/\n");
+        _bed.Write(IgnoreFile.Name, "# logs\r\n*.l[a-z]g \r\n!keep.log\r\n\r\ncache/\r\n");
         foreach (var file in (string[])["run.log", "keep.log", ".hidden/.x.log", "cache/big", ".git/config", ".pipeline/keys"])
             _bed.Write(file, "old");
 

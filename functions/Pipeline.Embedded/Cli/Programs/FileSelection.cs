@@ -42,7 +42,7 @@ internal sealed class FileSelection(string root)
         {
             foreach (var (path, entry) in List(folder))
             {
-                if (Files.Contains(path) || ignore.Ignores(path, entry is DirectoryInfo))
+                if (Files.Contains(path) || ignore.IsIgnored(path, entry is DirectoryInfo))
                     continue;
                 if (entry.LinkTarget is { } target && !OperatingSystem.IsWindows() && LocalFiles.IsInnerLink(path, target))
                 {

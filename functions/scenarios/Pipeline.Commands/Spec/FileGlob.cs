@@ -12,9 +12,6 @@ internal sealed class FileGlob(string pattern)
 
     private readonly string[] _segments = Split(pattern);
 
-    /// <summary>Whether wildcards match hidden names too, and a folder stands only for itself.</summary>
-    public bool IsExact { get; init; }
-
     /// <summary>The names before the first wildcard.</summary>
     public IReadOnlyList<string> Prefix => [.. _segments.TakeWhile(segment => !segment.AsSpan().ContainsAny('*', '?'))];
 
@@ -90,7 +87,7 @@ internal sealed class FileGlob(string pattern)
             // After a last ** the state is final too, but that is a wildcard.
             var isInMatchedFolder = state == _segments.Length && _segments is not [.., "**"];
             var isHidden = name[0] == '.' && segment[0] != '.' && !isInMatchedFolder;
-            if (IsExact ? isInMatchedFolder : isHidden)
+            if (isHidden)
                 continue;
             if (segment == "**")
                 next.Add(state);
