@@ -1,35 +1,29 @@
 using System.Net;
+using Polly;
+using Polly.Retry;
 
 namespace Pipeline.Client;
 
 /// <summary>Repeats requests while the app is away for a moment: those that change nothing, and those that have not reached it.</summary>
-/// <param name="time">Measures the pauses.</param>
-internal sealed class Retries(TimeProvider? time = null) : DelegatingHandler
+internal sealed class Retries : DelegatingHandler
 {
-    private const int Most = 4;
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
-
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        for (var (attempt, pause) = (1, FirstPause); ; attempt++, pause *= 2)
+        var retry = new RetryStrategyOptions<HttpResponseMessage>
         {
-            var wait = pause;
-            try
-            {
-                var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-                if (attempt == Most || !IsAway(response.StatusCode) || !MayRepeat(request))
-                    return response;
-                if (response.Headers.RetryAfter?.Delta is { } told)
-                    wait = told < LongestPause ? told : LongestPause;
-                response.Dispose();
-            }
-            catch (HttpRequestException e) when (attempt < Most && (MayRepeat(request) || (IsUnsent(e) && IsKept(request))))
-            {
-            }
-            await Task.Delay(wait, time ?? TimeProvider.System, cancellationToken).ConfigureAwait(false);
-        }
+            MaxRetryAttempts = 3,
+            BackoffType = DelayBackoffType.Exponential,
+            Delay = TimeSpan.FromMilliseconds(250),
+            DelayGenerator = attempt =>
+                new(attempt.Outcome.Result?.Headers.RetryAfter?.Delta is var delay && delay > s_maxDelay ? s_maxDelay : delay),
+            ShouldHandle = new PredicateBuilder<HttpResponseMessage>()
+                .HandleResult(response => IsAway(response.StatusCode) && MayRepeat(request))
+                .Handle<HttpRequestException>(e => MayRepeat(request) || (IsUnsent(e) && IsKept(request))),
+        };
+        return new ResiliencePipelineBuilder<HttpResponseMessage>().AddRetry(retry).Build()
+            .ExecuteAsync(token => new ValueTask<HttpResponseMessage>(base.SendAsync(request, token)), cancellationToken).AsTask();
     }
 
     private static bool IsAway(HttpStatusCode status) =>

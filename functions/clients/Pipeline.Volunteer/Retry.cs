@@ -1,3 +1,6 @@
+using Polly;
+using Polly.Retry;
+
 namespace Pipeline.Embedded.Volunteer;
 
 /// <summary>Repeats what a server that is away interrupts, with growing pauses.</summary>
@@ -19,23 +22,22 @@ internal sealed class Retry(VolunteerSettings settings, Random random, Action<(S
     public async Task<T> UntilAnsweredAsync<T>(Func<CancellationToken, Task<T>> attempt, CancellationToken cancellationToken)
     {
         var backoff = new Backoff(settings.LongestBackoff, random);
-        var failed = false;
-        while (true)
+        var hasFailed = false;
+        var retry = new RetryStrategyOptions
         {
-            try
+            MaxRetryAttempts = int.MaxValue,
+            ShouldHandle = new PredicateBuilder().Handle<ServerAwayException>(),
+            DelayGenerator = failed => new(backoff.Next(((ServerAwayException)failed.Outcome.Exception!).RetryAfter)),
+            OnRetry = failed =>
             {
-                var answer = await attempt(cancellationToken);
-                if (failed)
-                    away(null);
-                return answer;
-            }
-            catch (ServerAwayException e)
-            {
-                failed = true;
-                var pause = backoff.Next(e.RetryAfter);
-                away((e, pause));
-                await Task.Delay(pause, settings.Time, cancellationToken);
-            }
-        }
+                hasFailed = true;
+                away(((ServerAwayException)failed.Outcome.Exception!, failed.RetryDelay));
+                return default;
+            },
+        };
+        var answer = await new ResiliencePipelineBuilder { TimeProvider = settings.Time }.AddRetry(retry).Build()
+            .ExecuteAsync(token => new ValueTask<T>(attempt(token)), cancellationToken);
+        if (hasFailed) away(null);
+        return answer;
     }
 }

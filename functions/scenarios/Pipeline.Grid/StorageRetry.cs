@@ -1,19 +1,17 @@
 using Pipeline.Storage;
+using Polly;
 
 namespace Pipeline.Grid;
 
 /// <summary>Retries a request: among a task's hundreds, one may well fail, and the task has only a few attempts.</summary>
 internal static class StorageRetry
 {
-    public static async Task<T> OnceAsync<T>(Func<Task<T>> request)
+    private static readonly ResiliencePipeline s_once = new ResiliencePipelineBuilder().AddRetry(new()
     {
-        try
-        {
-            return await request();
-        }
-        catch (StorageException e) when (e.IsTransient)
-        {
-            return await request();
-        }
-    }
+        MaxRetryAttempts = 1,
+        Delay = TimeSpan.Zero,
+        ShouldHandle = new PredicateBuilder().Handle<StorageException>(e => e.IsTransient),
+    }).Build();
+
+    public static Task<T> OnceAsync<T>(Func<Task<T>> request) => s_once.ExecuteAsync(_ => new ValueTask<T>(request())).AsTask();
 }
