@@ -7,7 +7,7 @@ using Pipeline.Storage;
 namespace Pipeline.Governance;
 
 /// <summary>Registers the rules about data.</summary>
-public static class GovernanceServices
+internal static class GovernanceServices
 {
     /// <summary>Puts the rules between the store and everybody who uses it; the store must be registered already.</summary>
     /// <exception cref="InvalidOperationException">The app's region is no region, or there is no store.</exception>

@@ -307,4 +307,4 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
 /// <param name="Fingerprint">Derived from all its files and their versions: the same data, the same fingerprint.</param>
 /// <param name="Files">How many Parquet files it has.</param>
 /// <param name="Bytes">How many bytes they hold.</param>
-public sealed record UploadManifest(string Dataset, string Fingerprint, int Files, long Bytes);
+internal sealed record UploadManifest(string Dataset, string Fingerprint, int Files, long Bytes);

@@ -10,7 +10,7 @@ using Pipeline.Storage;
 namespace Pipeline.Grid;
 
 /// <summary>Grid jobs: work for volunteers that no one has to trust.</summary>
-public sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKind, IReviewedOutputs
+internal sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKind, IReviewedOutputs
 {
     /// <inheritdoc/>
     public string Kind => "grid";

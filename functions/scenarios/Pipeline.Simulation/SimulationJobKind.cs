@@ -8,7 +8,7 @@ using Pipeline.Storage;
 namespace Pipeline.Simulation;
 
 /// <summary>Simulations: programs whose ranks talk at every step.</summary>
-public sealed class SimulationJobKind(SimulationEngine engine) : IJobKind
+internal sealed class SimulationJobKind(SimulationEngine engine) : IJobKind
 {
     /// <inheritdoc/>
     public string Kind => "simulation";

@@ -5,7 +5,7 @@ namespace Pipeline.Streams;
 
 /// <summary>Tells how far streams are behind their hubs, what went to quarantine and what raises alarms (see
 /// <see cref="PipelineMeter"/>). The timer <c>SampleMetrics</c> does so once a minute.</summary>
-public sealed partial class StreamWatchFunctions(StreamService streams, ILogger<StreamWatchFunctions> logger)
+internal sealed partial class StreamWatchFunctions(StreamService streams, ILogger<StreamWatchFunctions> logger)
 {
     /// <summary>Looks at every stream that runs.</summary>
     public async Task RunAsync(TimerInfo timer, CancellationToken cancellationToken)

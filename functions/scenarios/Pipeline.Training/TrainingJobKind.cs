@@ -4,7 +4,7 @@ using Pipeline.Storage;
 namespace Pipeline.Training;
 
 /// <summary>Training jobs: networks that learn from datasets.</summary>
-public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms programs) : IJobKind
+internal sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms programs) : IJobKind
 {
     /// <inheritdoc/>
     public string Kind => "training";

@@ -8,7 +8,7 @@ using Pipeline.Storage;
 namespace Pipeline.Training;
 
 /// <summary>Registers the training room.</summary>
-public static class TrainingServices
+internal static class TrainingServices
 {
     /// <summary>Adds the services of this room. A network of one's own is added as a <see cref="TrainingProgram"/>.</summary>
     public static IServiceCollection AddTraining(this IServiceCollection services)

@@ -3,4 +3,4 @@ namespace Pipeline.Training;
 /// <summary>The response to a request to change the number of workers.</summary>
 /// <param name="Id">The job.</param>
 /// <param name="Workers">The number of workers from the next checkpoint on.</param>
-public sealed record WorkersAnswer(string Id, int Workers);
+internal sealed record WorkersAnswer(string Id, int Workers);

@@ -6,7 +6,7 @@ namespace Pipeline.Api;
 /// <param name="Title">A short summary: the problem's <c>title</c>.</param>
 /// <param name="Meaning">When it occurs.</param>
 /// <param name="Advice">How to fix it.</param>
-public sealed record ProblemType(string Type, IReadOnlyList<int> Statuses, string Title, string Meaning, string Advice)
+internal sealed record ProblemType(string Type, IReadOnlyList<int> Statuses, string Title, string Meaning, string Advice)
 {
     /// <summary>The name of the problem type, for example <c>not-found</c>.</summary>
     public string Name => Type[ProblemTypes.Place.Length..];

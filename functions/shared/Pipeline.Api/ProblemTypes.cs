@@ -4,7 +4,7 @@ namespace Pipeline.Api;
 
 /// <summary>The kinds of problem that the HTTP API answers with. The <c>type</c> of a problem is the address, on the app itself, at which
 /// its kind is told.</summary>
-public static class ProblemTypes
+internal static class ProblemTypes
 {
     /// <summary>Where all kinds are told.</summary>
     public const string Place = "/api/problems/";

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Pipeline;
 
 /// <summary>Sizes in bytes as people write them: <c>64MB</c>, <c>1.5 GiB</c>, <c>800</c>. Units are powers of 1024 either way.</summary>
-public static class ByteSize
+internal static class ByteSize
 {
     private static readonly string[] Units = ["B", "KB", "MB", "GB", "TB"];
 

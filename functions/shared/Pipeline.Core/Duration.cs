@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Pipeline;
 
 /// <summary>Lengths of time as people write them: a whole number and one of <c>ms</c>, <c>s</c>, <c>m</c>, <c>h</c>, <c>d</c>.</summary>
-public static class Duration
+internal static class Duration
 {
     private static readonly (string Unit, TimeSpan Length)[] Units =
     [

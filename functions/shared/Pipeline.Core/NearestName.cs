@@ -1,7 +1,7 @@
 namespace Pipeline;
 
 /// <summary>Finds what somebody may have meant, for error messages.</summary>
-public static class NearestName
+internal static class NearestName
 {
     /// <summary>A sentence that offers the nearest of <paramref name="candidates"/>, or lists them where none is near and they
     /// are few; empty where nothing useful can be said. It starts with a space, to be put behind a message.</summary>

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 namespace Pipeline;
 
 /// <summary>The app's own figures, for dashboards and alerts. Whoever runs the app chooses who reads them.</summary>
-public static class PipelineMeter
+internal static class PipelineMeter
 {
     /// <summary>What the figures are found under.</summary>
     public const string Name = "Pipeline";

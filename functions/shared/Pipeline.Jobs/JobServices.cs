@@ -5,7 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>Registers what every job shares.</summary>
-public static class JobServices
+internal static class JobServices
 {
     /// <summary>Adds the services of this room; each scenario adds its <see cref="IJobKind"/>.</summary>
     public static IServiceCollection AddJobs(this IServiceCollection services) => services

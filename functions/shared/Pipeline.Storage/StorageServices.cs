@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace Pipeline.Storage;
 
 /// <summary>Registers storage with dependency injection.</summary>
-public static class StorageServices
+internal static class StorageServices
 {
     /// <summary>
     /// Registers <see cref="IObjectStore"/> as the configuration says (see <see cref="ObjectStoreFactory"/>), and what works with

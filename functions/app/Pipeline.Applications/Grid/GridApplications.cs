@@ -6,7 +6,7 @@ using Pipeline.Grid.Applications.Signal;
 namespace Pipeline.Grid.Applications;
 
 /// <summary>Registers the applications that server and volunteers have built in.</summary>
-public static class GridApplications
+internal static class GridApplications
 {
     /// <summary>Adds the applications. One of one's own is added as an <see cref="IGridApplication"/>, on the server and in the client.</summary>
     public static IServiceCollection AddGridApplications(this IServiceCollection services) => services

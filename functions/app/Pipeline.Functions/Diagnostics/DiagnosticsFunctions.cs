@@ -49,9 +49,9 @@ public sealed class DiagnosticsFunctions(IConfiguration configuration, Pseudonym
 /// <summary>The problems of an app's settings.</summary>
 /// <param name="Errors">Settings with which a feature does not work.</param>
 /// <param name="Warnings">Settings that work, but are unsafe.</param>
-public sealed record DiagnosticsView(IReadOnlyList<SettingProblem> Errors, IReadOnlyList<SettingProblem> Warnings);
+internal sealed record DiagnosticsView(IReadOnlyList<SettingProblem> Errors, IReadOnlyList<SettingProblem> Warnings);
 
 /// <summary>A problem of a setting.</summary>
 /// <param name="Detail">What is wrong.</param>
 /// <param name="Advice">What to change.</param>
-public sealed record SettingProblem(string Detail, string Advice);
+internal sealed record SettingProblem(string Detail, string Advice);

@@ -5,7 +5,7 @@ using Pipeline.Grid.Applications;
 namespace Pipeline.Grid;
 
 /// <summary>Registers the grid scenario.</summary>
-public static class GridServices
+internal static class GridServices
 {
     /// <summary>Adds the engine and the built-in applications.</summary>
     /// <param name="services">The services.</param>

@@ -4,7 +4,7 @@ using Pipeline.Simulation.Programs;
 namespace Pipeline.Simulation;
 
 /// <summary>Registers the simulation scenario.</summary>
-public static class SimulationServices
+internal static class SimulationServices
 {
     /// <summary>Adds the engine and the built-in programs. Add your own program as a <see cref="ProgramDefinition"/>.</summary>
     public static IServiceCollection AddSimulation(this IServiceCollection services) =>

@@ -5,7 +5,7 @@ using Pipeline.Applications.PricePatterns;
 namespace Pipeline.Streams;
 
 /// <summary>Registers the streaming scenario.</summary>
-public static class StreamServices
+internal static class StreamServices
 {
     /// <summary>Adds the engine and the built-in sinks and process functions.</summary>
     public static IServiceCollection AddStreams(this IServiceCollection services, IConfiguration configuration) =>

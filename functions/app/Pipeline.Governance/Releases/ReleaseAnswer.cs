@@ -11,7 +11,7 @@ namespace Pipeline.Governance;
 /// <param name="Columns">The columns of the release's query.</param>
 /// <param name="Others">Whether suppressed groups are combined into one row, provided that row is large enough.</param>
 /// <param name="Rows">One row per group.</param>
-public sealed record ReleaseAnswer(string Release, string Region, DateTimeOffset From, DateTimeOffset Until, IReadOnlyList<ReleasedColumn> Columns, bool Others, IReadOnlyList<ReleasedRow> Rows);
+internal sealed record ReleaseAnswer(string Release, string Region, DateTimeOffset From, DateTimeOffset Until, IReadOnlyList<ReleasedColumn> Columns, bool Others, IReadOnlyList<ReleasedRow> Rows);
 
 /// <summary>A column of released totals.</summary>
 /// <param name="Name">The column name.</param>
@@ -19,11 +19,11 @@ public sealed record ReleaseAnswer(string Release, string Region, DateTimeOffset
 /// <param name="Kind">The kind of column.</param>
 /// <param name="Noise">The mean absolute noise in each of its numbers: two numbers for an average, one for other totals.</param>
 /// <param name="Middle">For an average: the offset that was subtracted from each value.</param>
-public sealed record ReleasedColumn(string Name, string Type, ReleasedKind Kind, IReadOnlyList<double> Noise, double Middle);
+internal sealed record ReleasedColumn(string Name, string Type, ReleasedKind Kind, IReadOnlyList<double> Noise, double Middle);
 
 /// <summary>The kind of a released column.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<ReleasedKind>))]
-public enum ReleasedKind
+internal enum ReleasedKind
 {
     /// <summary>It is grouped by.</summary>
     Group,
@@ -42,4 +42,4 @@ public enum ReleasedKind
 /// <param name="Others">Whether the row combines all suppressed groups.</param>
 /// <param name="Group">The grouping values; nulls in the row of suppressed groups.</param>
 /// <param name="Totals">The numbers of all totals, in column order.</param>
-public sealed record ReleasedRow(bool Others, IReadOnlyList<JsonElement> Group, IReadOnlyList<double> Totals);
+internal sealed record ReleasedRow(bool Others, IReadOnlyList<JsonElement> Group, IReadOnlyList<double> Totals);

@@ -14,21 +14,21 @@ namespace Pipeline.Governance;
 /// <param name="NextAnswer">When the cached result next changes.</param>
 /// <param name="Budget">The privacy budget shared by all releases of the dataset.</param>
 /// <param name="Spec">The approved spec.</param>
-public sealed record ReleaseView(
+internal sealed record ReleaseView(
     string Name, string Dataset, IReadOnlyList<string> To, DateTimeOffset ApprovedAt, string ApprovedBy, int ShownFrom, IReadOnlyList<ReleaseMargin> Margins,
     DateTimeOffset NextAnswer, BudgetView? Budget, JsonElement Spec);
 
 /// <summary>The margin of error of a released column.</summary>
 /// <param name="Column">The column.</param>
 /// <param name="Margin">With 95% probability, a single region's total is within this margin.</param>
-public sealed record ReleaseMargin(string Column, double Margin);
+internal sealed record ReleaseMargin(string Column, double Margin);
 
 /// <summary>The privacy budget of a dataset.</summary>
 /// <param name="Epsilon">The total epsilon that results may spend per period.</param>
 /// <param name="Period">The period, such as <c>30d</c>.</param>
 /// <param name="Spent">The epsilon spent in the last period.</param>
-public sealed record BudgetView(double Epsilon, string Period, double Spent);
+internal sealed record BudgetView(double Epsilon, string Period, double Spent);
 
 /// <summary>All releases.</summary>
 /// <param name="Releases">The releases, sorted by name.</param>
-public sealed record ReleaseList(IReadOnlyList<ReleaseView> Releases);
+internal sealed record ReleaseList(IReadOnlyList<ReleaseView> Releases);

@@ -88,9 +88,9 @@ public sealed class SubjectFunctions
 
 /// <summary>Identifies the data subject to search for.</summary>
 /// <param name="Match">Columns and values, each as <c>COLUMN=VALUE</c>. A row that matches any of them belongs to the subject.</param>
-public sealed record SubjectQuery(IReadOnlyList<string> Match);
+internal sealed record SubjectQuery(IReadOnlyList<string> Match);
 
 /// <summary>The response to a data subject request.</summary>
 /// <param name="Id">The job's id.</param>
 /// <param name="References">A keyed hash of each column's value, which identifies the subject in reports and the audit log.</param>
-public sealed record SubjectStarted(string Id, IReadOnlyList<string> References);
+internal sealed record SubjectStarted(string Id, IReadOnlyList<string> References);

@@ -14,7 +14,7 @@ namespace Pipeline.Governance;
 /// <param name="Found">What was found, and with <c>forget</c> erased.</param>
 /// <param name="Remains">What remains, or may remain, and until when.</param>
 /// <param name="Models">Models that have learnt from datasets with rows of this person. They keep what they have learnt until they are trained anew.</param>
-public sealed record SubjectReport(
+internal sealed record SubjectReport(
     string Id, string Action, DateTimeOffset At, string? Region, IReadOnlyList<string> Columns, IReadOnlyList<string> References,
     IReadOnlyList<SubjectPlace> Found, IReadOnlyList<SubjectRest> Remains, IReadOnlyList<string> Models);
 
@@ -22,13 +22,13 @@ public sealed record SubjectReport(
 /// <param name="Place">The kind of place: <c>datasets</c>, <c>earlier versions</c>, <c>uploads</c>, <c>jobs</c>, <c>streams</c>.</param>
 /// <param name="Name">Which: a dataset, a stream; of jobs, the beginning of their ids.</param>
 /// <param name="Rows">How many rows, events or documents.</param>
-public sealed record SubjectPlace(string Place, string Name, long Rows);
+internal sealed record SubjectPlace(string Place, string Name, long Rows);
 
 /// <summary>A signed report.</summary>
 /// <param name="Report">The report.</param>
 /// <param name="Signature">The base64 ECDSA signature (P-256, SHA-256) of the report as JSON without whitespace.</param>
 /// <param name="Key">The SHA-256 of the public key, in hex.</param>
-public sealed record SignedSubjectReport(JsonElement Report, string Signature, string Key)
+internal sealed record SignedSubjectReport(JsonElement Report, string Signature, string Key)
 {
     /// <summary>The bytes that are signed: spaces between values make no difference.</summary>
     [JsonIgnore]
@@ -38,4 +38,4 @@ public sealed record SignedSubjectReport(JsonElement Report, string Signature, s
 /// <summary>The result of verifying a report's signature.</summary>
 /// <param name="Valid">Whether this app signed the report and it is unmodified.</param>
 /// <param name="Id">The job that created the report; null if it is not valid.</param>
-public sealed record SubjectReportCheck(bool Valid, string? Id);
+internal sealed record SubjectReportCheck(bool Valid, string? Id);

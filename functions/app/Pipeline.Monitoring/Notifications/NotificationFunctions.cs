@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Pipeline.Monitoring;
 
 /// <summary>Sends notifications on request. The timer <c>SampleMetrics</c> does so once a minute.</summary>
-public sealed class NotificationFunctions(IServiceProvider services)
+internal sealed class NotificationFunctions(IServiceProvider services)
 {
     /// <summary>Reports failures to the webhook, if there is one.</summary>
     public Task SendAsync(TimerInfo timer, DurableTaskClient client, CancellationToken cancellationToken) =>

@@ -4,4 +4,4 @@ namespace Pipeline.Uploads;
 /// <param name="Dataset">The dataset.</param>
 /// <param name="Id">The orchestration id.</param>
 /// <param name="StatusQueryGetUri">The URL to poll for its status.</param>
-public sealed record CompactionStarted(string Dataset, string Id, string? StatusQueryGetUri);
+internal sealed record CompactionStarted(string Dataset, string Id, string? StatusQueryGetUri);

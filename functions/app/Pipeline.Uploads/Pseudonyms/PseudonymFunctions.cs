@@ -153,20 +153,20 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
 /// <summary>The pseudonymised columns of a dataset.</summary>
 /// <param name="Columns">Their names.</param>
 /// <param name="Remaining">The number of files still to be rewritten.</param>
-public sealed record PseudonymsView(IReadOnlyList<string> Columns, int? Remaining = null);
+internal sealed record PseudonymsView(IReadOnlyList<string> Columns, int? Remaining = null);
 
 /// <summary>A value whose pseudonym is looked up or whose key is deleted.</summary>
 /// <param name="Value">The value, as a string.</param>
-public sealed record PseudonymValue(string Value);
+internal sealed record PseudonymValue(string Value);
 
 /// <summary>The pseudonym of a value.</summary>
 /// <param name="Pseudonym">The pseudonym.</param>
-public sealed record PseudonymView(string Pseudonym);
+internal sealed record PseudonymView(string Pseudonym);
 
 /// <summary>The current master key.</summary>
 /// <param name="Generation">Its generation, which appears in the prefix of its pseudonyms: <c>psn2-</c>.</param>
 /// <param name="Datasets">The pseudonymised datasets.</param>
-public sealed record PseudonymGeneration(int Generation, IReadOnlyList<string>? Datasets = null)
+internal sealed record PseudonymGeneration(int Generation, IReadOnlyList<string>? Datasets = null)
 {
     /// <summary>By dataset, the columns that are not pseudonymised themselves but hold pseudonyms of an earlier generation.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? OutdatedCopies { get; init; }

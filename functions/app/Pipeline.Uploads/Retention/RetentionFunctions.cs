@@ -72,4 +72,4 @@ public sealed class RetentionFunctions(DatasetRetention retention)
 /// <summary>A dataset's retention period.</summary>
 /// <param name="Column">The column that holds each row's time.</param>
 /// <param name="Keep">How long a row is retained after that time, such as <c>365d</c>.</param>
-public sealed record RetentionView(string Column, string Keep);
+internal sealed record RetentionView(string Column, string Keep);

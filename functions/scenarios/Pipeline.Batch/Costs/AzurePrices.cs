@@ -10,7 +10,7 @@ namespace Pipeline.Batch;
 /// <param name="TenThousandWrites">10,000 writes or listings in Blob storage.</param>
 /// <param name="TenThousandReads">10,000 reads in Blob storage.</param>
 /// <param name="TenThousandHubOperations">10,000 operations on queues and tables.</param>
-public sealed record AzurePrices(
+internal sealed record AzurePrices(
     string Source, double GigabyteSecond, double MillionExecutions, double TenThousandWrites, double TenThousandReads, double TenThousandHubOperations)
 {
     private const string Section = "PipelinePrices";

@@ -127,7 +127,7 @@ internal static class QuerySpec
 /// <summary>The request body of <c>POST /api/query</c>. Plain SQL is also accepted.</summary>
 /// <param name="Query">One SELECT, or a statement that changes a table. Table names refer to datasets.</param>
 /// <param name="Parameters">Values for the query's parameters: <c>day</c> sets <c>$day</c>.</param>
-public sealed record QueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null)
+internal sealed record QueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null)
 {
     /// <summary><c>duckdb</c> (the default), <c>postgres</c>, or <c>duckdb-warn</c>, which warns where PostgreSQL differs.</summary>
     public string? Dialect { get; init; }

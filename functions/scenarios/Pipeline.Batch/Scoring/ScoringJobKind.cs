@@ -4,7 +4,7 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>A short form of batch jobs that score all rows of a dataset, into another one.</summary>
-public sealed class ScoringJobKind(BatchPlanner planner, AzurePrices prices) : BatchJobKind(planner, prices)
+internal sealed class ScoringJobKind(BatchPlanner planner, AzurePrices prices) : BatchJobKind(planner, prices)
 {
     internal const string Name = "scoring";
 

@@ -5,7 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>Batch jobs: SQL over datasets of Parquet files.</summary>
-public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, ITransactionalJobKind
+internal class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind, ITransactionalJobKind
 {
     /// <inheritdoc/>
     public virtual string Kind => "batch";

@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Scheduling;
 
 /// <summary>Why the scheduler refuses a call.</summary>
-public enum GridRefusal
+internal enum GridRefusal
 {
     /// <summary>A value is outside its bounds (400).</summary>
     Invalid,

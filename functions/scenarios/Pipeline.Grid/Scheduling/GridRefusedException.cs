@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Scheduling;
 
 /// <summary>The scheduler refuses a call for what the caller did.</summary>
-public sealed class GridRefusedException : Exception
+internal sealed class GridRefusedException : Exception
 {
     /// <summary>Makes the exception.</summary>
     /// <param name="reason">The kind of refusal.</param>

@@ -7,7 +7,7 @@ namespace Pipeline.Grid.Signing;
 
 /// <summary>The bytes that the project signs: every field, each with its length or in a fixed width, so that no two different things have
 /// the same bytes, behind a line that says what they are, so that a signature of one thing is none of another.</summary>
-public static class SignedContent
+internal static class SignedContent
 {
     /// <summary>What is signed of an application.</summary>
     public static byte[] Of(ApplicationVersion application) => new Writer("pipeline-grid-application-1")

@@ -3,7 +3,7 @@ namespace Pipeline.Grid.Spec;
 /// <summary>When a host is believed without a second one.</summary>
 /// <param name="After">Valid results in a row, with one version of an application, that earn it.</param>
 /// <param name="SpotCheck">The share of a reliable host's units that go to others all the same, from 0 to 1, drawn at random.</param>
-public sealed record AdaptiveSpec(int After, double SpotCheck)
+internal sealed record AdaptiveSpec(int After, double SpotCheck)
 {
     internal static AdaptiveSpec Default { get; } = new(10, 0.1);
 

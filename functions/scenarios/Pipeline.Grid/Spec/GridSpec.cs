@@ -12,7 +12,7 @@ namespace Pipeline.Grid.Spec;
 /// <param name="Bounds">What a unit takes, where that is not left to the application.</param>
 /// <param name="Priority">Jobs of a project with a higher one go first.</param>
 /// <param name="Seed">What spot checks are drawn from; null for a number that nobody knows.</param>
-public sealed record GridSpec(
+internal sealed record GridSpec(
     string Project, IGridApplication Application, GridSource Source, UnitPolicy Policy, UnitBounds Bounds, int Priority, long? Seed)
 {
     /// <summary>The project of a spec that names none.</summary>

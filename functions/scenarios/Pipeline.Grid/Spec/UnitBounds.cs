@@ -4,7 +4,7 @@ namespace Pipeline.Grid.Spec;
 /// <param name="Flops">Floating-point operations; null for the application's estimate.</param>
 /// <param name="MemoryBytes">Memory at most; null likewise.</param>
 /// <param name="DiskBytes">Disk space at most; null likewise.</param>
-public sealed record UnitBounds(double? Flops, long? MemoryBytes, long? DiskBytes)
+internal sealed record UnitBounds(double? Flops, long? MemoryBytes, long? DiskBytes)
 {
     internal sealed class Fields(SpecTable table)
     {

@@ -9,7 +9,7 @@ namespace Pipeline.Grid.Spec;
 /// <param name="DelayBound">From sending a result to its deadline.</param>
 /// <param name="MaxResultBytes">Bytes that a result's file may have.</param>
 /// <param name="Adaptive">When one result is enough; null for never.</param>
-public sealed record UnitPolicy(
+internal sealed record UnitPolicy(
     int MinQuorum,
     int TargetResults,
     int MaxErrorResults,

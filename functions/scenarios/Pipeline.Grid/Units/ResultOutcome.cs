@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Units;
 
 /// <summary>How a result ended.</summary>
-public enum ResultOutcome
+internal enum ResultOutcome
 {
     /// <summary>It has not.</summary>
     None,

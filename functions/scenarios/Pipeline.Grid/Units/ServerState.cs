@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Units;
 
 /// <summary>Where a result stands on the server.</summary>
-public enum ServerState
+internal enum ServerState
 {
     /// <summary>It waits for a host.</summary>
     Unsent,

@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Units;
 
 /// <summary>Why a work unit was given up.</summary>
-public enum UnitError
+internal enum UnitError
 {
     /// <summary>It was not.</summary>
     None,

@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Units;
 
 /// <summary>What the validator has made of a successful result.</summary>
-public enum ValidateState
+internal enum ValidateState
 {
     /// <summary>It has not been looked at.</summary>
     Initial,

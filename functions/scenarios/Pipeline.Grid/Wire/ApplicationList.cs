@@ -2,4 +2,4 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>The project's applications.</summary>
 /// <param name="Applications">Each with the project's signature.</param>
-public sealed record ApplicationList(IReadOnlyList<SignedApplication> Applications);
+internal sealed record ApplicationList(IReadOnlyList<SignedApplication> Applications);

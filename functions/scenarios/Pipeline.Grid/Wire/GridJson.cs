@@ -4,7 +4,7 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>How the documents between volunteers and the app are written, and read with care: nothing may lack, and nothing be null that
 /// must not be.</summary>
-public static class GridJson
+internal static class GridJson
 {
     /// <summary>The options of both sides.</summary>
     public static JsonSerializerOptions Options { get; } = new(JsonSerializerDefaults.Web)

@@ -3,7 +3,7 @@ using System.Buffers;
 namespace Pipeline.Grid.Wire;
 
 /// <summary>The forms of the names that cross the wire. Both sides check them before a name becomes part of a path.</summary>
-public static class GridNames
+internal static class GridNames
 {
     /// <summary>The most characters of an id.</summary>
     public const int MaxIdLength = 128;

@@ -4,4 +4,4 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>A host's progress report.</summary>
 /// <param name="Tasks">All tasks that the host holds.</param>
-public sealed record HeartbeatRequest(IReadOnlyList<TaskProgress> Tasks);
+internal sealed record HeartbeatRequest(IReadOnlyList<TaskProgress> Tasks);

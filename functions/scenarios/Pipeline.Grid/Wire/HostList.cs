@@ -4,4 +4,4 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>Hosts, for administration.</summary>
 /// <param name="Hosts">Ordered by credit, highest first.</param>
-public sealed record HostList(IReadOnlyList<HostStatistics> Hosts);
+internal sealed record HostList(IReadOnlyList<HostStatistics> Hosts);

@@ -4,4 +4,4 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>Registers a host or updates its details.</summary>
 /// <param name="Facts">Its self-reported details.</param>
-public sealed record HostRequest(HostFacts Facts);
+internal sealed record HostRequest(HostFacts Facts);

@@ -4,4 +4,4 @@ namespace Pipeline.Grid.Wire;
 /// <param name="VolunteerId">That volunteer.</param>
 /// <param name="Token">The value for <c>--invitation</c>. It is shown only once: the app stores only its hash.</param>
 /// <param name="Link">The page <c>/join</c> with the token, to send to the person.</param>
-public sealed record Invitation(string VolunteerId, string Token, string Link);
+internal sealed record Invitation(string VolunteerId, string Token, string Link);

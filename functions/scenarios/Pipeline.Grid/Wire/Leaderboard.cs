@@ -4,4 +4,4 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>The volunteers with the most credit.</summary>
 /// <param name="Rows">Ordered by credit, highest first.</param>
-public sealed record Leaderboard(IReadOnlyList<LeaderboardRow> Rows);
+internal sealed record Leaderboard(IReadOnlyList<LeaderboardRow> Rows);

@@ -4,4 +4,4 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>The outcomes of a host's reports.</summary>
 /// <param name="Answers">One per report, in the same order.</param>
-public sealed record ReportAnswers(IReadOnlyList<ReportAnswer> Answers);
+internal sealed record ReportAnswers(IReadOnlyList<ReportAnswer> Answers);

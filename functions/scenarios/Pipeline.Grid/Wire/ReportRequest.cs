@@ -4,4 +4,4 @@ namespace Pipeline.Grid.Wire;
 
 /// <summary>A host's reports on finished tasks.</summary>
 /// <param name="Reports">1 to 200 reports.</param>
-public sealed record ReportRequest(IReadOnlyList<ResultReport> Reports);
+internal sealed record ReportRequest(IReadOnlyList<ResultReport> Reports);

@@ -5,7 +5,7 @@ using Pipeline.Grid.Scheduling;
 namespace Pipeline.Grid.Wire;
 
 /// <summary>Holds what strangers send to its bounds, and names every fault at once.</summary>
-public static class WireChecks
+internal static class WireChecks
 {
     /// <summary>Tasks that a host may take at a time.</summary>
     public const int MaxTasks = 256;

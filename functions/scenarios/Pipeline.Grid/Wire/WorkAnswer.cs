@@ -6,7 +6,7 @@ namespace Pipeline.Grid.Wire;
 /// <param name="Assignments">The tasks; empty if none are available.</param>
 /// <param name="RetryAfterSeconds">When to ask again.</param>
 /// <param name="ServerTime">The server's time, which deadlines refer to.</param>
-public sealed record WorkAnswer(IReadOnlyList<SignedAssignment> Assignments, double RetryAfterSeconds, DateTimeOffset ServerTime)
+internal sealed record WorkAnswer(IReadOnlyList<SignedAssignment> Assignments, double RetryAfterSeconds, DateTimeOffset ServerTime)
 {
     /// <summary>The size up to which a report may contain its result; 0 if all results must be uploaded.</summary>
     public int MaxInlineResultBytes { get; init; }

@@ -3,7 +3,7 @@ namespace Pipeline.Simulation.Spec;
 /// <summary>When checkpoints are written: every so many supersteps, or every so many seconds.</summary>
 /// <param name="Supersteps">Supersteps from one to the next; null to go by time.</param>
 /// <param name="Seconds">Seconds from one to the next, where supersteps do not say.</param>
-public sealed record CheckpointSpec(long? Supersteps, double Seconds)
+internal sealed record CheckpointSpec(long? Supersteps, double Seconds)
 {
     internal static class Fields
     {

@@ -8,7 +8,7 @@ namespace Pipeline.Simulation.Spec;
 /// <param name="Every">Supersteps from one output to the next.</param>
 /// <param name="Fields">Whether fields are written as Parquet.</param>
 /// <param name="Images">Whether images and an animation of them are drawn.</param>
-public sealed record OutputSpec(long Every, bool Fields, bool Images)
+internal sealed record OutputSpec(long Every, bool Fields, bool Images)
 {
     /// <summary>The most outputs on the way.</summary>
     public const int MaxOutputs = 10_000;

@@ -13,7 +13,7 @@ namespace Pipeline.Simulation.Spec;
 /// <param name="Outputs">What is put out.</param>
 /// <param name="PeerTimeout">How long a host waits for another's messages before all go back to the last checkpoint.</param>
 /// <param name="Plan">What the program makes of its parameters.</param>
-public sealed record SimulationSpec(
+internal sealed record SimulationSpec(
     string Program,
     int Ranks,
     int Hosts,

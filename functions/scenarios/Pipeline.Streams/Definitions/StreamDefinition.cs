@@ -15,7 +15,7 @@ namespace Pipeline.Streams;
 /// <param name="IsReplay">Whether the generation makes results again that an earlier one has given out.</param>
 /// <param name="ShufflePartitions">How many partitions the shuffle has for this generation; 0 where it needs none.</param>
 /// <param name="Spec">The spec as it was sent.</param>
-public sealed record StreamDefinition(
+internal sealed record StreamDefinition(
     string Name, int Generation, StreamStatus Status, DateTimeOffset CreatedAt, DateTimeOffset UpdatedAt, StreamStart From, bool IsReplay, int ShufflePartitions, JsonElement Spec)
 {
     /// <summary>Whether the shuffle brings events together as they came, to find those that were repeated through another partition.</summary>

@@ -5,7 +5,7 @@ namespace Pipeline.Streams;
 /// then call <see cref="Add"/>; or <see cref="Discard"/> what was appended of an event that turns out to be poison. Reuse it with
 /// <see cref="Clear"/>. Not safe for use by two threads at a time.
 /// </summary>
-public sealed class EventBatch
+internal sealed class EventBatch
 {
     /// <summary>The column with the time at which the hub took the event; every stream has it.</summary>
     public const string EnqueuedTimeColumn = "enqueued_time";

@@ -8,7 +8,7 @@ namespace Pipeline.Streams;
 /// The values of one column of a batch of events, side by side in memory as DuckDB wants them, so that loading them is a copy.
 /// The buffers grow as needed and are used again after <see cref="Clear"/>. Not safe for use by two threads at a time.
 /// </summary>
-public sealed class EventColumn
+internal sealed class EventColumn
 {
     private readonly int _width;
 

@@ -8,7 +8,7 @@ namespace Pipeline.Streams;
 /// <param name="Type">The type.</param>
 /// <param name="Precision">For <see cref="EventColumnType.Decimal"/>: the digits in all, 1 to 38.</param>
 /// <param name="Scale">For <see cref="EventColumnType.Decimal"/>: the digits after the point, 0 to <paramref name="Precision"/>.</param>
-public sealed record EventColumnSchema(string Name, EventColumnType Type, int Precision = 0, int Scale = 0)
+internal sealed record EventColumnSchema(string Name, EventColumnType Type, int Precision = 0, int Scale = 0)
 {
     /// <summary>For a column whose strings are JSON, the type that queries see. Otherwise null.</summary>
     internal JsonType? JsonType { get; init; }

@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
 /// <summary>The type of a column of events.</summary>
-public enum EventColumnType
+internal enum EventColumnType
 {
     /// <summary>True or false.</summary>
     Boolean,

@@ -4,4 +4,4 @@ namespace Pipeline.Streams;
 /// <param name="Partition">The partition, from 0.</param>
 /// <param name="Parquet">The rows, for <see cref="StreamTask.ApplyPartialsAsync"/>.</param>
 /// <param name="Rows">How many they are.</param>
-public sealed record ShufflePart(int Partition, ReadOnlyMemory<byte> Parquet, long Rows);
+internal sealed record ShufflePart(int Partition, ReadOnlyMemory<byte> Parquet, long Rows);

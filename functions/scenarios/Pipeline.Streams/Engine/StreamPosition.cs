@@ -6,7 +6,7 @@ namespace Pipeline.Streams;
 /// <param name="Watermark">Windows that were complete by then have been given out for good.</param>
 /// <param name="Revision">Corrections up to this one have been given out for good.</param>
 /// <param name="Horizon">Windows that were complete by then are forgotten.</param>
-public sealed record StreamPosition(long Watermark, long Revision, long Horizon)
+internal sealed record StreamPosition(long Watermark, long Revision, long Horizon)
 {
     /// <summary>Nothing has been given out.</summary>
     public static StreamPosition Start { get; } = new(long.MinValue, 0, long.MinValue);

@@ -4,7 +4,7 @@ using Pipeline.Sql;
 namespace Pipeline.Streams;
 
 /// <summary>A stream's query, checked and made ready to run. Immutable; compile it once for each definition.</summary>
-public sealed class StreamQuery
+internal sealed class StreamQuery
 {
     private StreamQuery(string sql, IReadOnlyList<StreamSource> sources, IReadOnlyList<TableSchema> references, StreamPlan plan)
     {

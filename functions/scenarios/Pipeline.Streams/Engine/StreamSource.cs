@@ -6,7 +6,7 @@ namespace Pipeline.Streams;
 /// <param name="Hub">The hub's name; the query may name the table so, or <see cref="Table"/>.</param>
 /// <param name="Columns">The columns of the events.</param>
 /// <param name="EventTime">The TIMESTAMP column that says when an event happened; null for the time at which the hub took it.</param>
-public sealed record StreamSource(string Hub, IReadOnlyList<EventColumnSchema> Columns, string? EventTime)
+internal sealed record StreamSource(string Hub, IReadOnlyList<EventColumnSchema> Columns, string? EventTime)
 {
     /// <summary>The name of the table of events in every query, beside the hub's own.</summary>
     public const string Table = "events";

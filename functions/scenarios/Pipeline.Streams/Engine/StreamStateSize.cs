@@ -5,4 +5,4 @@ namespace Pipeline.Streams;
 /// limit is passed unnoticed.</param>
 /// <param name="DeduplicationKeys">The keys by which it would know an event that comes again.</param>
 /// <param name="Bytes">The memory that its database takes, in bytes.</param>
-public sealed record StreamStateSize(long Keys, long DeduplicationKeys, long Bytes);
+internal sealed record StreamStateSize(long Keys, long DeduplicationKeys, long Bytes);

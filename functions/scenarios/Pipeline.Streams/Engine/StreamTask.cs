@@ -13,7 +13,7 @@ namespace Pipeline.Streams;
 /// of floating-point values may differ in their last bits, because addition then happens in another order. The difference is at most
 /// n times the machine epsilon (2.2e-16) times the sum of the values' magnitudes, for n values. Sums of BIGINT and DECIMAL are exact.
 /// </remarks>
-public sealed class StreamTask : IDisposable
+internal sealed class StreamTask : IDisposable
 {
     // After more input, memory is measured at once: no later commit may come to notice a burst.
     private const int MaxUnmeasuredEvents = 10_000;

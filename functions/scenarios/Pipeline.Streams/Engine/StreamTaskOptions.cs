@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
 /// <summary>The surroundings of a <see cref="StreamTask"/>.</summary>
-public sealed record StreamTaskOptions
+internal sealed record StreamTaskOptions
 {
     /// <summary>A folder of the task's own, for files in passing; it must exist.</summary>
     public required string Folder { get; init; }

@@ -17,7 +17,7 @@ namespace Pipeline.Streams;
 /// <param name="Size">The length of a window, of several the longest; of a session, the gap that ends it.</param>
 /// <param name="Slide">The distance between the starts of hopping windows; the size of tumbling ones; the step of cumulating ones; otherwise 0.</param>
 /// <param name="Offset">How far the windows' starts are moved; 0 to the distance between them.</param>
-public sealed record StreamWindow(StreamWindowKind Kind, long Size, long Slide, long Offset)
+internal sealed record StreamWindow(StreamWindowKind Kind, long Size, long Slide, long Offset)
 {
     /// <summary>What cuts tumbling and cumulating windows whose lengths differ; null where all are as long.</summary>
     internal WindowCalendar? Calendar { get; init; }

@@ -6,4 +6,4 @@ namespace Pipeline.Streams;
 /// <param name="Revision">0 at first; each correction has a greater number than those before.</param>
 /// <param name="FirstRow">The place of its first row among those of all windows that were closed with it.</param>
 /// <param name="Rows">How many rows it has; a correction may leave none.</param>
-public sealed record WindowResult(long Start, long End, long Revision, long FirstRow, long Rows);
+internal sealed record WindowResult(long Start, long End, long Revision, long FirstRow, long Rows);

@@ -6,7 +6,7 @@ namespace Pipeline.Streams;
 /// </summary>
 /// <param name="Windows">The windows. Of sessions and sliding windows, all keys with the same start and end are one.</param>
 /// <param name="Rows">The rows of all windows.</param>
-public sealed record WindowResults(IReadOnlyList<WindowResult> Windows, long Rows)
+internal sealed record WindowResults(IReadOnlyList<WindowResult> Windows, long Rows)
 {
     /// <summary>No windows.</summary>
     public static WindowResults None { get; } = new([], 0);

@@ -3,7 +3,7 @@ using Azure.Core.Amqp;
 namespace Pipeline.Streams;
 
 /// <summary>An event that knows what its sender and its hub have put beside the body.</summary>
-public interface IEventProperties
+internal interface IEventProperties
 {
     /// <summary>The value of a property; null where there is none of that name.</summary>
     object? Find(string name);

@@ -9,7 +9,7 @@ namespace Pipeline.Streams;
 /// Reads the AMQP messages that the Functions host passes on into events, at half the cost of the official EventData. A converter that
 /// cannot read them must say that it failed: the worker takes "unhandled" for no events, and they would be lost.
 /// </summary>
-public sealed class StreamEventConverter : IInputConverter
+internal sealed class StreamEventConverter : IInputConverter
 {
     private const string Source = "AzureEventHubsEventData";
 

@@ -5,7 +5,7 @@ using Azure.Messaging.EventHubs.Producer;
 namespace Pipeline.Streams;
 
 /// <summary>Sends events over AMQP, to a namespace on Azure as to this machine's own.</summary>
-public sealed class EventHubSender : IEventHubSender, IAsyncDisposable
+internal sealed class EventHubSender : IEventHubSender, IAsyncDisposable
 {
     /// <summary>The longest partition key, in characters.</summary>
     public const int LongestPartitionKey = PartitionKeyHash.MaxKeyLength;

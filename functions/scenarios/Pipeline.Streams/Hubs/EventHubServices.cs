@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace Pipeline.Streams;
 
 /// <summary>Registers what sends events.</summary>
-public static class EventHubServices
+internal static class EventHubServices
 {
     /// <summary>The setting with the connection of the app's event hubs.</summary>
     public const string ConnectionName = "EventHubsConnection";

@@ -5,7 +5,7 @@ namespace Pipeline.Streams;
 /// <summary>The hubs that the app listens to. Triggers are fixed when the app starts, so there are four places for hubs, and settings
 /// say which hubs those are.</summary>
 /// <param name="configuration">The app's settings.</param>
-public sealed class HubSlots(IConfiguration configuration)
+internal sealed class HubSlots(IConfiguration configuration)
 {
     /// <summary>How many there are.</summary>
     public const int Count = 4;

@@ -34,7 +34,7 @@ public readonly record struct OutgoingEvent(
 /// <summary>An event hub cannot be reached, or refuses what is asked of it; the message says which and what to do.</summary>
 /// <param name="message">What is wrong and what to do.</param>
 /// <param name="innerException">What caused it, if anything did.</param>
-public sealed class EventHubException(string message, Exception? innerException = null) : Exception(message, innerException), IConflict
+internal sealed class EventHubException(string message, Exception? innerException = null) : Exception(message, innerException), IConflict
 {
     /// <summary>Whether a message exceeds the max size, so that no retry can succeed.</summary>
     internal bool IsTooLarge { get; init; }

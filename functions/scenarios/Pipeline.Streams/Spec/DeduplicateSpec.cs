@@ -6,4 +6,4 @@ namespace Pipeline.Streams;
 /// </summary>
 /// <param name="By">The columns that tell events apart.</param>
 /// <param name="Within">For how long of event time an event is remembered; <see cref="TimeSpan.MaxValue"/> for ever.</param>
-public sealed record DeduplicateSpec(IReadOnlyList<string> By, TimeSpan Within);
+internal sealed record DeduplicateSpec(IReadOnlyList<string> By, TimeSpan Within);

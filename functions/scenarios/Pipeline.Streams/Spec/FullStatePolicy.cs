@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
 /// <summary>What happens when a stream's state is full. All of them raise an alarm.</summary>
-public enum FullStatePolicy
+internal enum FullStatePolicy
 {
     /// <summary>The partition takes no more events until the limit is raised; nothing is lost.</summary>
     Pause,

@@ -16,7 +16,7 @@ namespace Pipeline.Streams;
 /// <param name="Late">What becomes of late events.</param>
 /// <param name="Deduplicate">How repeated events are recognised; null where they are not.</param>
 /// <param name="State">Bounds of the state.</param>
-public sealed record StreamSpec(
+internal sealed record StreamSpec(
     string Hub,
     StreamFormat Format,
     IReadOnlyList<StreamColumn> Columns,
@@ -83,7 +83,7 @@ public sealed record StreamSpec(
 /// <param name="EventTime">The column that says when one happened; null takes the time at which the hub got it.</param>
 /// <param name="TimeExpression">The expression that gives that time; null where a column does.</param>
 /// <param name="Properties">Columns whose values stand beside the bodies.</param>
-public sealed record EventsSpec(
+internal sealed record EventsSpec(
     string Hub, StreamFormat Format, IReadOnlyList<StreamColumn> Columns, string? EventTime, string? TimeExpression, IReadOnlyList<KeyValuePair<string, string>> Properties)
 {
     /// <summary>The columns whose values become pseudonyms before anything else sees them.</summary>
@@ -102,4 +102,4 @@ public sealed record EventsSpec(
 /// <summary>Events that a query joins with those of its stream.</summary>
 /// <param name="Name">The name of their table.</param>
 /// <param name="Events">The events.</param>
-public sealed record JoinedEvents(string Name, EventsSpec Events);
+internal sealed record JoinedEvents(string Name, EventsSpec Events);

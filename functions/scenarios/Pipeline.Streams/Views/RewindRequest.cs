@@ -5,4 +5,4 @@ namespace Pipeline.Streams;
 /// <summary>A request to recompute a stream's results.</summary>
 /// <param name="To">Where to restart: <c>"earliest"</c>, <c>"now"</c>, a time, or an object mapping partitions to starting sequence
 /// numbers.</param>
-public sealed record RewindRequest(JsonElement To);
+internal sealed record RewindRequest(JsonElement To);

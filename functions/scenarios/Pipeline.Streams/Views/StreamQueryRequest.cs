@@ -7,4 +7,4 @@ namespace Pipeline.Streams;
 /// one.</param>
 /// <param name="Parameters">Values for the query's parameters: the key <c>symbol</c> binds <c>$symbol</c>.</param>
 /// <param name="ContinuationToken">The token from the previous page; null for the events of the last minute.</param>
-public sealed record StreamQueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null, string? ContinuationToken = null);
+internal sealed record StreamQueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null, string? ContinuationToken = null);

@@ -12,7 +12,7 @@ namespace Pipeline.Training;
 /// <param name="Files">The files that it was made of, each with its version.</param>
 /// <param name="Software">What computed it.</param>
 /// <param name="Spec">The spec, as it was sent.</param>
-public sealed record ModelLineage(
+internal sealed record ModelLineage(
     string JobId, string JobRun, DateTimeOffset CreatedAt, int Epoch, long TrainingSamples, long ValidationSamples, IReadOnlyList<ModelSourceFile> Files, string Software, JsonElement Spec)
 {
     /// <summary>The model that it was trained on from, as name and version; null where it began by itself.</summary>

@@ -6,7 +6,7 @@ namespace Pipeline.Training;
 /// <param name="Final">The epoch whose weights these are.</param>
 /// <param name="Epochs">All epochs, in order.</param>
 /// <param name="Confusion">What it takes for what; null where it tells no classes apart, or very many.</param>
-public sealed record ModelMetrics(EpochReport Final, IReadOnlyList<EpochReport> Epochs, ConfusionMatrix? Confusion = null)
+internal sealed record ModelMetrics(EpochReport Final, IReadOnlyList<EpochReport> Epochs, ConfusionMatrix? Confusion = null)
 {
     /// <summary>The same metrics for always predicting the majority class, or the mean, of the training samples; null if unknown.</summary>
     public IReadOnlyDictionary<string, double>? Baseline { get; init; }

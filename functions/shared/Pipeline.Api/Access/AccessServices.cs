@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 namespace Pipeline.Api;
 
 /// <summary>Puts the middleware in front of the app's HTTP functions.</summary>
-public static class AccessServices
+internal static class AccessServices
 {
     /// <summary>Adds the middleware, and keeps secrets out of the logs; whoever has volunteers registers an <see cref="IVolunteerTokens"/>.</summary>
     /// <param name="builder">The worker's builder.</param>

@@ -33,7 +33,7 @@ public sealed class NotAuditedAttribute(string reason) : Attribute
 }
 
 /// <summary>Keeps who has asked for what.</summary>
-public interface IRequestAudit
+internal interface IRequestAudit
 {
     /// <summary>Records a request that was let through, before it is answered.</summary>
     /// <param name="caller">Whose it is.</param>

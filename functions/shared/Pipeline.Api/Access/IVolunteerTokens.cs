@@ -1,7 +1,7 @@
 namespace Pipeline.Api;
 
 /// <summary>Knows volunteers by the tokens that they were given.</summary>
-public interface IVolunteerTokens
+internal interface IVolunteerTokens
 {
     /// <summary>The id of the volunteer whose token this is; null where it is nobody's, or no longer anybody's.</summary>
     /// <param name="token">What came behind <c>Authorization: Bearer</c>: untrusted, at most 512 characters.</param>

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 namespace Pipeline.Api;
 
 /// <summary>What every answer tells browsers about how far to trust it.</summary>
-public static class SecurityHeaders
+internal static class SecurityHeaders
 {
     private const string Nothing = "default-src 'none'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 

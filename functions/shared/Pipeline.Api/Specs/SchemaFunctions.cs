@@ -36,10 +36,10 @@ public sealed class SchemaFunctions(SpecSchemas schemas)
 
 /// <summary>The kinds of spec that the app accepts.</summary>
 /// <param name="Schemas">Each kind with the URL of its JSON Schema.</param>
-public sealed record SchemaList(IReadOnlyList<SchemaLink> Schemas);
+internal sealed record SchemaList(IReadOnlyList<SchemaLink> Schemas);
 
 /// <summary>A link to the JSON Schema for one kind of spec.</summary>
 /// <param name="Kind">The kind, for example <c>batch</c>.</param>
 /// <param name="Description">A description of this kind of spec.</param>
 /// <param name="Url">The schema's URL on this app.</param>
-public sealed record SchemaLink(string Kind, string Description, string Url);
+internal sealed record SchemaLink(string Kind, string Description, string Url);

@@ -6,7 +6,7 @@ using System.Text.Unicode;
 namespace Pipeline.Api;
 
 /// <summary>Parses the JSON of documents that somebody sent: bounded, strict about duplicates, clear about where it breaks.</summary>
-public static class SpecJson
+internal static class SpecJson
 {
     /// <summary>The largest spec that is read, in bytes.</summary>
     public const int MaxBytes = 1024 * 1024;

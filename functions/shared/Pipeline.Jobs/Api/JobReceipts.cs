@@ -49,7 +49,7 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
 /// <param name="Errors">Why it was refused; empty if it was not.</param>
 /// <param name="At">When.</param>
 /// <param name="Schedule">Which schedule; null if it has none.</param>
-public sealed record JobReceipt(
+internal sealed record JobReceipt(
     string Source, bool Accepted, string? JobId, IReadOnlyList<SpecFault> Errors, DateTimeOffset At, string? Schedule = null)
 {
     /// <summary>For the inbox, the ETag of the spec. For a subscribed refresh, a hash of its sources.</summary>

@@ -3,7 +3,7 @@ using Microsoft.DurableTask;
 namespace Pipeline.Jobs;
 
 /// <summary>Ends a job's orchestration as failed, once the reason stands in its <see cref="JobState"/>.</summary>
-public sealed class JobFailedException : Exception
+internal sealed class JobFailedException : Exception
 {
     /// <summary>Makes the exception from the reason.</summary>
     public JobFailedException(JobError error)

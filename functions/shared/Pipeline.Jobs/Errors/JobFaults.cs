@@ -3,7 +3,7 @@ using Pipeline.Sql;
 namespace Pipeline.Jobs;
 
 /// <summary>Tells failures that trying again cannot heal from those that it can.</summary>
-public static class JobFaults
+internal static class JobFaults
 {
     internal const string CorrectTheSpec = "Correct the spec and submit it again.";
 

@@ -4,7 +4,7 @@ using Microsoft.DurableTask.Client;
 namespace Pipeline.Jobs;
 
 /// <summary>The ids of jobs.</summary>
-public static class JobId
+internal static class JobId
 {
     /// <summary>The longest id that a sender may choose, in characters.</summary>
     public const int MaxLength = 64;

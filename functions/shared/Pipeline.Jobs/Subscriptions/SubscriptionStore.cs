@@ -230,7 +230,7 @@ internal sealed record Subscription(string Name, string Path, string ETag, ReadO
 /// <param name="LastTime">When it was last triggered; null if never.</param>
 /// <param name="LastJobId">The job that this started; null if none.</param>
 /// <param name="Error">Why it cannot run, or was rejected last time; null otherwise.</param>
-public sealed record SubscriptionView(
+internal sealed record SubscriptionView(
     string Name, string? Kind, IReadOnlyList<string> Datasets, DateTimeOffset? LastTime, string? LastJobId, string? Error)
 {
     /// <summary>Who its jobs run as, such as <c>user:anna</c>; null if it has no owner.</summary>
@@ -242,4 +242,4 @@ public sealed record SubscriptionView(
 
 /// <summary>All subscriptions, sorted by name (<c>GET /api/subscriptions</c>).</summary>
 /// <param name="Subscriptions">The subscriptions.</param>
-public sealed record SubscriptionList(IReadOnlyList<SubscriptionView> Subscriptions);
+internal sealed record SubscriptionList(IReadOnlyList<SubscriptionView> Subscriptions);

@@ -8,7 +8,7 @@ namespace Pipeline.Jobs;
 
 /// <summary>Tells a running task that its job was cancelled. An orchestration that is terminated does not reach the activities that
 /// other instances run for it, so the word goes through a blob.</summary>
-public sealed class JobCancellation : IAsyncDisposable
+internal sealed class JobCancellation : IAsyncDisposable
 {
     /// <summary>How often a task looks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);

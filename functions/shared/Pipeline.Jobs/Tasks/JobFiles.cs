@@ -3,7 +3,7 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>Where a job keeps what: the names of its blobs.</summary>
-public static class JobFiles
+internal static class JobFiles
 {
     /// <summary>The container of specs and of jobs' own working state.</summary>
     public const string Container = "jobs";

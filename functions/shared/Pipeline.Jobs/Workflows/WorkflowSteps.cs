@@ -4,7 +4,7 @@ namespace Pipeline.Jobs;
 
 /// <summary>The steps of a workflow (<c>GET /api/jobs/{id}/steps</c>).</summary>
 /// <param name="Steps">The steps, in the order written; empty until the workflow has started.</param>
-public sealed record WorkflowSteps(IReadOnlyList<StepView> Steps);
+internal sealed record WorkflowSteps(IReadOnlyList<StepView> Steps);
 
 /// <summary>A step of a workflow. A step with <c>forEach</c> appears once for each value.</summary>
 /// <param name="Name">The step's name, with the value's number for <c>forEach</c>: <c>train[2]</c>.</param>
@@ -16,7 +16,7 @@ public sealed record WorkflowSteps(IReadOnlyList<StepView> Steps);
 /// <param name="Milliseconds">The duration of that job; null until it has ended.</param>
 /// <param name="Rows">The rows in that job's result; null unless it has completed.</param>
 /// <param name="Note">The step's error, or its job's status note.</param>
-public sealed record StepView(
+internal sealed record StepView(
     string Name, string Kind, IReadOnlyList<string> DependsOn, StepStatus Status, int Attempts,
     string? JobId = null, long? Milliseconds = null, long? Rows = null, string? Note = null)
 {
@@ -29,7 +29,7 @@ public sealed record StepView(
 
 /// <summary>The status of a step, serialised by name in JSON.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<StepStatus>))]
-public enum StepStatus
+internal enum StepStatus
 {
     /// <summary>Waits for other steps, or for a free slot.</summary>
     Waiting,

@@ -4,4 +4,4 @@ namespace Pipeline.Sql;
 /// <param name="Min">The least value as text that DuckDB casts to the column's type.</param>
 /// <param name="Max">The greatest value, likewise.</param>
 /// <param name="NullCount">How many rows hold null.</param>
-public sealed record ColumnStatistics(string? Min, string? Max, long? NullCount);
+internal sealed record ColumnStatistics(string? Min, string? Max, long? NullCount);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Pipeline.Sql;
 
 /// <summary>Decides with DuckDB which partitions and row groups a scan can skip.</summary>
-public static class ScanPruner
+internal static class ScanPruner
 {
     /// <summary>The relation with all row groups, which a predicate may also read.</summary>
     internal const string Groups = SplitNames.Prefix + "groups";

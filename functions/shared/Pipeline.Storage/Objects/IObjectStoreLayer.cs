@@ -1,7 +1,7 @@
 namespace Pipeline.Storage;
 
 /// <summary>A store that adds something to another one.</summary>
-public interface IObjectStoreLayer
+internal interface IObjectStoreLayer
 {
     /// <summary>The other one.</summary>
     IObjectStore Inner { get; }

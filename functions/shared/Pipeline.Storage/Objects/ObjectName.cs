@@ -8,7 +8,7 @@ namespace Pipeline.Storage;
 /// The names that containers and objects may have: those that Azure Blob storage and every usual file system take, so that data
 /// can move from one to the other, and that cannot lead out of their container. Names are case-sensitive everywhere.
 /// </summary>
-public static class ObjectName
+internal static class ObjectName
 {
     /// <summary>The most characters that a path may have.</summary>
     public const int MaxPathLength = 1024;

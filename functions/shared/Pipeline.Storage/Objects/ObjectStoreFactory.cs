@@ -11,7 +11,7 @@ namespace Pipeline.Storage;
 /// <c>NAME__accountName</c> or <c>NAME__blobServiceUri</c>, used with <c>DefaultAzureCredential</c>
 /// (<c>NAME__clientId</c> picks a user-assigned managed identity).
 /// </remarks>
-public static class ObjectStoreFactory
+internal static class ObjectStoreFactory
 {
     /// <summary>The settings of the account for data, where it is not the host's.</summary>
     public const string DataAccount = "PipelineStorage";

@@ -9,7 +9,7 @@ namespace Pipeline.Grid.Applications.Alignment;
 /// Local alignment of reads with a reference: Smith and Waterman (1981) with the affine gaps of Gotoh (1982). Of each read the best
 /// alignment is told. Reads come from a FASTA file, from a dataset, or are simulated from a seed.
 /// </summary>
-public sealed class AlignmentApplication : IGridApplication
+internal sealed class AlignmentApplication : IGridApplication
 {
     private const int MaxResultBytes = 64 * 1024 * 1024;
     private const long MaxUnitLetters = 4 * 1024 * 1024;

@@ -10,7 +10,7 @@ namespace Pipeline.Grid.Applications.Signal;
 /// The search for narrow-band signals in noise, as SETI@home did it (Korpela and others 2001): drift rates are taken out one after the
 /// other, and spectra of several lengths are searched for spikes and for bells in time. Recordings are WAV files, datasets, or synthetic.
 /// </summary>
-public sealed class SignalApplication : IGridApplication
+internal sealed class SignalApplication : IGridApplication
 {
     private const int MaxResultBytes = 4 * 1024 * 1024;
     private const int MaxRows = 16 * 2 * SignalSearch.Slots;

@@ -8,7 +8,7 @@ namespace Pipeline.Streams;
 /// How a receiver knows that a call is genuine and recent: the header <c>Pipeline-Signature: t=TIME,v1=HEX</c>, where TIME is in seconds
 /// since 1970 and HEX is HMAC-SHA256, with the shared secret as key, of <c>TIME.BODY</c>.
 /// </summary>
-public static class WebhookSignature
+internal static class WebhookSignature
 {
     /// <summary>The header's name.</summary>
     public const string Header = "Pipeline-Signature";

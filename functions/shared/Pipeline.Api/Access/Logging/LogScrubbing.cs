@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Pipeline.Api;
 
 /// <summary>Keeps secrets out of logs.</summary>
-public static class LogScrubbing
+internal static class LogScrubbing
 {
     /// <summary>Has every log entry go through a <see cref="SecretScrubber"/>, whoever writes it and wherever it goes. Done twice, it is
     /// done once.</summary>

@@ -6,7 +6,7 @@ namespace Pipeline.Api;
 
 /// <summary>Takes secrets out of texts that are going to be logged: those that the app's settings hold, and whatever looks like a key, a
 /// token, a signature or a password.</summary>
-public sealed partial class SecretScrubber
+internal sealed partial class SecretScrubber
 {
     /// <summary>What stands in a secret's place.</summary>
     public const string Mark = "[secret]";

@@ -4,7 +4,7 @@ namespace Pipeline.Storage;
 /// <param name="By">Who, for logs.</param>
 /// <param name="JobId">The job whose spec says what is read; null where <paramref name="Use"/> does.</param>
 /// <param name="Use">What is read; null where it is the job's to say.</param>
-public sealed record DataFlow(string By, string? JobId, DataUse? Use)
+internal sealed record DataFlow(string By, string? JobId, DataUse? Use)
 {
     private static readonly AsyncLocal<DataFlow?> s_current = new();
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Storage;
 
 /// <summary>Tells what the documents of a room do with data, such as the specs of jobs: they are the record of what was made of what.</summary>
-public interface IDataUses
+internal interface IDataUses
 {
     /// <summary>The container of the documents.</summary>
     string Container { get; }

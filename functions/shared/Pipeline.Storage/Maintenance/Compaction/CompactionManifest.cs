@@ -4,7 +4,7 @@ namespace Pipeline.Storage;
 /// <param name="Series">The series of its sources.</param>
 /// <param name="Tag">What their owner said of them when they were compacted.</param>
 /// <param name="Sources">The files whose rows it holds, in the order of the rows.</param>
-public sealed record CompactionManifest(string Series, string Tag, IReadOnlyList<CompactionManifest.Source> Sources)
+internal sealed record CompactionManifest(string Series, string Tag, IReadOnlyList<CompactionManifest.Source> Sources)
 {
     /// <summary>A file that went into the compacted one.</summary>
     /// <param name="Path">Its path in the container of datasets.</param>

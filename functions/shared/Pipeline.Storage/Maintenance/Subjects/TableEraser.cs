@@ -8,7 +8,7 @@ namespace Pipeline.Storage;
 /// files go, and with them all that the log says of earlier versions: only the latest can be read afterwards. What is left to do is found by looking, so that
 /// every call does what an earlier one did not.
 /// </summary>
-public sealed class TableEraser(
+internal sealed class TableEraser(
     IObjectStore store, TableCommitter tables, DatasetListing listing, DatasetCatalog catalog, FooterReader footers, ParquetFetcher fetcher,
     TimeProvider time)
 {

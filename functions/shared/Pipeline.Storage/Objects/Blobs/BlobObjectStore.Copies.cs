@@ -3,7 +3,7 @@ using Azure.Storage.Blobs.Models;
 
 namespace Pipeline.Storage;
 
-public sealed partial class BlobObjectStore : ICopyingStore
+internal sealed partial class BlobObjectStore : ICopyingStore
 {
     private static readonly TimeSpan s_copyPollInterval = TimeSpan.FromMilliseconds(200);
 

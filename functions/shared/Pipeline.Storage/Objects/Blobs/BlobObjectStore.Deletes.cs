@@ -3,7 +3,7 @@ using Azure.Storage.Blobs.Models;
 
 namespace Pipeline.Storage;
 
-public sealed partial class BlobObjectStore : IConditionalDeletes, IHierarchicalStore
+internal sealed partial class BlobObjectStore : IConditionalDeletes, IHierarchicalStore
 {
     /// <inheritdoc/>
     public Task<bool> DeleteAsync(string container, string path, CancellationToken ct) =>

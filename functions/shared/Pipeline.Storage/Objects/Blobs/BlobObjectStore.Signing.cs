@@ -4,7 +4,7 @@ using Azure.Storage.Sas;
 
 namespace Pipeline.Storage;
 
-public sealed partial class BlobObjectStore : ISignedReads
+internal sealed partial class BlobObjectStore : ISignedReads
 {
     private UserDelegationKey? _delegationKey;
 

@@ -10,7 +10,7 @@ namespace Pipeline.Storage;
 
 /// <summary>Objects as block blobs of an Azure Storage account, or of Azurite.</summary>
 /// <remarks>The client library repeats requests that failed on the way; what reaches the caller has failed for good or too often.</remarks>
-public sealed partial class BlobObjectStore : IObjectStore, IFolderStore
+internal sealed partial class BlobObjectStore : IObjectStore, IFolderStore
 {
     // At most this much of an upload is in memory: the library holds a block for each request under way.
     private const int BlockBytes = 8 << 20;

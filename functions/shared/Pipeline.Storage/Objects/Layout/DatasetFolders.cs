@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Storage;
 
 /// <summary>Where datasets are: <c>datasets/{name}/…/*.parquet</c>, and which of the objects there are their files.</summary>
-public static partial class DatasetFolders
+internal static partial class DatasetFolders
 {
     /// <summary>The container of all datasets.</summary>
     public const string Container = "datasets";
