@@ -8,30 +8,9 @@ namespace Pipeline.Commands;
 /// <param name="Name">Its name.</param>
 /// <param name="SubmittedAt">When it was accepted.</param>
 /// <param name="Kind">Its kind.</param>
-/// <param name="RunSeed">The seed of its run's id.</param>
 /// <param name="State">Null in the first history.</param>
-public sealed record CommandInput(string Id, string Name, DateTimeOffset? SubmittedAt, string? Kind, string? RunSeed, CommandState? State)
-{
-    /// <inheritdoc cref="JobInput.Owner"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal Owner? Owner { get; init; }
-
-    /// <summary>The spec's priority; null for the default.</summary>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal int? Priority { get; init; }
-
-    /// <inheritdoc cref="JobInput.Restarts"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal JobRestarts? Restarts { get; init; }
-
-    /// <inheritdoc cref="JobInput.Title"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal string? Title { get; init; }
-
-    /// <inheritdoc cref="JobInput.Warnings"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal IReadOnlyList<string>? Warnings { get; init; }
-}
+public sealed record CommandInput(string Id, string Name, DateTimeOffset? SubmittedAt, string? Kind, CommandState? State)
+    : OrchestrationInput;
 
 /// <summary>What the orchestrator must know of a plan.</summary>
 /// <param name="Tasks">All tasks; 1 for a gang.</param>
@@ -44,7 +23,7 @@ public sealed record CommandInput(string Id, string Name, DateTimeOffset? Submit
 public sealed record CommandShape(
     int Tasks, int Pending, int MaxFailures, int Parallel, double RangeSeconds, IReadOnlyList<string> Requires, JobError? Error = null)
 {
-    /// <summary>What an activity reserves; null in a job of an earlier version.</summary>
+    /// <summary>What an activity reserves.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Resources? Needs { get; init; }
 
@@ -73,7 +52,7 @@ public sealed record CommandState(JobRun Run, CommandShape Shape, int Next = 0, 
 /// <param name="MaxSeconds">Nor after this time.</param>
 public sealed record TaskRange(JobRun Run, int First, int Count, int MaxFailures, double MaxSeconds) : IPlacedTask
 {
-    /// <summary>What it asks for; null in a job of an earlier version.</summary>
+    /// <summary>What it asks for.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal SlotRequest? Slot { get; init; }
 
@@ -100,7 +79,7 @@ public sealed record RangeReport(int First, int Done, int Failures, double Secon
 /// <param name="Host">The host, from 0.</param>
 public sealed record GangTask(JobRun Run, int Attempt, int Host) : IPlacedTask
 {
-    /// <summary>What it asks for; null in a job of an earlier version.</summary>
+    /// <summary>What it asks for.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal SlotRequest? Slot { get; init; }
 

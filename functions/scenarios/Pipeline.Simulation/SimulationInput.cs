@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-
 namespace Pipeline.Simulation;
 
 /// <summary>What a simulation's orchestration is started with, and what it goes on with when its history is cut.</summary>
@@ -8,34 +6,7 @@ namespace Pipeline.Simulation;
 /// <param name="State">How far it is; null at the start.</param>
 /// <param name="SubmittedAt">When it was accepted; see <see cref="Jobs.JobInput"/>.</param>
 public sealed record SimulationInput(string Id, string Name, SimulationState? State = null, DateTimeOffset? SubmittedAt = null)
+    : Jobs.OrchestrationInput
 {
-    /// <inheritdoc cref="Jobs.JobInput.RunSeed"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal string? RunSeed { get; init; }
-
-    /// <inheritdoc cref="Jobs.JobInput.Restarts"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal Jobs.JobRestarts? Restarts { get; init; }
-
-    /// <inheritdoc cref="Jobs.JobInput.Title"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal string? Title { get; init; }
-
-    /// <inheritdoc cref="Jobs.JobInput.Warnings"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal IReadOnlyList<string>? Warnings { get; init; }
-
-    /// <inheritdoc cref="Jobs.JobInput.Owner"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal Jobs.Owner? Owner { get; init; }
-
-    /// <summary>The spec's priority; null for the default.</summary>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    internal int? Priority { get; init; }
-
-    /// <inheritdoc cref="Jobs.JobInput.FirstWindow"/>
-    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    internal int FirstWindow { get; init; }
-
     internal JobShare? Share => Jobs.JobSlots.ShareOf(FirstWindow > 0, Id, Owner, Priority);
 }

@@ -107,7 +107,7 @@ public sealed class ArrayPropertyTests : IDisposable
         try
         {
             return await Task.Factory.StartNew(
-                () => CommandOrchestrator.RunAsync(context.Object, new CommandInput(id, id, null, null, null, null)),
+                () => CommandOrchestrator.RunAsync(context.Object, new CommandInput(id, id, null, null, null)),
                 default, TaskCreationOptions.None, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler).Unwrap();
         }
         catch (JobFailedException e) when (e.Message.Contains("exited with code 1", StringComparison.Ordinal))
