@@ -20,6 +20,7 @@ public static class BatchOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var first = context.StartRun(job) with { Restarts = job.Restarts?.Count, Transaction = job.Transaction };
         var run = first with { StartedAt = null };
         var progress = new BatchProgress(context.SetCustomStatus);
@@ -46,15 +47,6 @@ public static class BatchOrchestrator
             // It runs beside the final task, and is awaited below.
             _ = slots.ReleaseAsync();
             var final = await RunFinalAsync(context, run, "final", progress, shape.Outcome);
-            // Only in the histories of released versions, whose plans lack this stage.
-            if (final.Rewrites > 0)
-            {
-                var rewrite = new BatchShapeStage("rewrite", final.Rewrites, Merges: false);
-                progress.Extend("final", rewrite, "commit");
-                await EndAsync(stages.RunAsync(rewrite));
-                final = await RunFinalAsync(context, run, "commit", progress);
-            }
-
             return progress.Output(final, shape.PlanMs);
         }
         catch (JobFailedException) when (shape.Shuffles)

@@ -14,6 +14,7 @@ public static class CommandOrchestrator
     [Function(Name)]
     public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, CommandInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var progress = new JobProgress("plan");
         try
         {

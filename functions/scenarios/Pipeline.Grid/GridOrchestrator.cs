@@ -33,6 +33,7 @@ public static class GridOrchestrator
     [Function(Name)]
     public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, GridInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var progress = new GridProgress(context);
         var state = job.State;
         var doing = "split";

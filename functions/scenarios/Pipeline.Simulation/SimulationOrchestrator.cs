@@ -37,6 +37,7 @@ public static class SimulationOrchestrator
     [Function(Name)]
     public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, SimulationInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var progress = new SimulationProgress(context);
         var slots = new JobSlots(context, job.Share, isContinued: job.State is not null);
         var continues = false;

@@ -22,6 +22,7 @@ public static class TrainingOrchestrator
     [Function(Name)]
     public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, TrainingInput input)
     {
+        context.EnsureIsOfThisRelease(input);
         var progress = new TrainingProgress(context);
         var slots = new JobSlots(context, input.Share, input.FirstWindow, isContinued: input.At is not null);
         using var workers = new WorkerOrchestrator(context, input, slots, progress);

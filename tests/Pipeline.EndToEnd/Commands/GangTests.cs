@@ -59,18 +59,12 @@ public sealed class GangTests
         await AssertPlacedAsync(cluster);
     }
 
-    [Theory]
+    [Fact]
     [Trait("Tier", "Long")]
-    [InlineData("1.6", true)]
-    [InlineData("1.5", false)]
-    public async Task Labels_OfAMember_PlaceByOffers_UnlessTheOrchestrationIsOlder(string version, bool makesOffers)
+    public async Task Labels_OfAMember_PlaceByOffers()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The program is a Unix command.");
-        var settings = new Dictionary<string, string>
-        {
-            ["PipelineCommandPrograms"] = "true",
-            ["AzureFunctionsJobHost__extensions__durableTask__defaultVersion"] = version,
-        };
+        var settings = new Dictionary<string, string> { ["PipelineCommandPrograms"] = "true" };
         await using var cluster = await ThreeMembers.StartAsync(settings, labels: ["mpi", "gpu"]);
 
         await cluster.Front.Http.EnsureSubmittedAsync("placed", """
@@ -80,9 +74,8 @@ public sealed class GangTests
         await cluster.CompletedAsync("placed");
         var instance = Assert.Single(await cluster.UntilAsync(() => InstancesAsync(cluster, "placed", "run/"), found => found.Count > 0));
         Assert.EndsWith($":{cluster.Workers[1].Process.Id}", instance, StringComparison.Ordinal);
-        Assert.Equal(makesOffers, cluster.Workers.Any(worker => worker.Output.Contains("'OfferTask'", StringComparison.Ordinal)));
-        if (makesOffers)
-            Assert.DoesNotContain("'RunCommandTasks'", cluster.Workers[0].Output, StringComparison.Ordinal);
+        Assert.Contains(cluster.Workers, worker => worker.Output.Contains("'OfferTask'", StringComparison.Ordinal));
+        Assert.DoesNotContain("'RunCommandTasks'", cluster.Workers[0].Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -18,7 +18,12 @@ internal static class OfficialReplay
     /// <param name="inputType">What the orchestrator reads its input as.</param>
     /// <returns>How it fails; null if it goes on or ends otherwise.</returns>
     public static string? Fault(
-        InstanceInfo info, StoredExecution stored, Func<TaskOrchestrationContext, Task<object?>> orchestrator, Type? inputType = null)
+        InstanceInfo info, StoredExecution stored, Func<TaskOrchestrationContext, Task<object?>> orchestrator, Type? inputType = null) =>
+        Run(info, stored, orchestrator, inputType).Fault;
+
+    /// <summary>How it fails, and the custom status that it leaves.</summary>
+    public static (string? Fault, string? Status) Run(
+        InstanceInfo info, StoredExecution stored, Func<TaskOrchestrationContext, Task<object?>> orchestrator, Type? inputType)
     {
         var steps = stored.History.OfType<ScheduledAction>().ToDictionary(step => step.TaskId);
         // Events that a round has taken over from the one before stand before its start, and there behind it.
@@ -29,10 +34,10 @@ internal static class OfficialReplay
             factory.CreateOrchestration(info.Name, new Orchestrator(orchestrator, inputType ?? typeof(object))),
             BehaviorOnContinueAsNew.Carryover,
             ErrorPropagationMode.UseFailureDetails);
-        var end = executor.Execute().Actions.OfType<OrchestrationCompleteOrchestratorAction>().FirstOrDefault();
-        return end?.OrchestrationStatus == OrchestrationStatus.Failed
-            ? $"{end.FailureDetails?.ErrorType}: {end.FailureDetails?.ErrorMessage}"
-            : null;
+        var result = executor.Execute();
+        var end = result.Actions.OfType<OrchestrationCompleteOrchestratorAction>().FirstOrDefault();
+        var hasFailed = end?.OrchestrationStatus == OrchestrationStatus.Failed;
+        return (hasFailed ? $"{end!.FailureDetails?.ErrorType}: {end.FailureDetails?.ErrorMessage}" : null, result.CustomStatus);
     }
 
     private static Official.HistoryEvent[] Translate(

@@ -44,19 +44,6 @@ public class BatchOrchestratorTests
         Assert.Equal(files, (await RunAsync()).FileCount);
     }
 
-    [Fact]
-    public async Task Run_ReleasedHistoryOfALargeMerge_RunsTheStageThatItsPlanLacks()
-    {
-        var finals = 0;
-        Plan(new BatchShape([], 8, 1));
-        Tasks(_ => new TaskReport());
-        Activity(_ => new BatchOutcome(new TaskReport(), [], []) { Rewrites = finals++ == 0 ? 2 : 0 }, false, null);
-
-        await RunAsync();
-
-        Assert.Equal(["PlanBatch", "RunFinalTask", "RunStageTask", "RunStageTask", "RunFinalTask"], _calls.Select(c => c.Name));
-    }
-
     [Theory]
     [InlineData(10, 2, 4)]
     [InlineData(10, 0, 10)]

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Text.Json.Nodes;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,104 +11,84 @@ using Pipeline.Tests.Hosting;
 
 namespace Pipeline.Tests.Durable;
 
-/// <summary>
-/// An app that is updated goes on with what the version before has begun. Here the histories that a released version wrote, in
-/// <c>Histories</c>, are replayed with today's orchestrators, up to every event at which a host may have stopped.
-/// </summary>
+/// <summary>What becomes of an earlier release's orchestrations, at each event at which its host may have stopped.</summary>
 public sealed class RecordedHistoryTests(RecordedHistoryTests.Fixture recorded) : IClassFixture<RecordedHistoryTests.Fixture>
 {
-    public static TheoryData<string> Orchestrators => [.. Functions<OrchestrationTriggerAttribute>().Select(function => function.Name)];
+    private const string Upgraded = "Pipeline was upgraded while the job ran.";
+
+    public static TheoryData<string> Jobs =>
+    [
+        .. Functions<OrchestrationTriggerAttribute>()
+            .Where(function => InputOf(function.Name)!.IsAssignableTo(typeof(OrchestrationInput)))
+            .Select(function => function.Name).Except([RejectedJobOrchestrator.Name]),
+    ];
 
     [Theory]
     [Trait("Tier", "Full")]
-    [MemberData(nameof(Orchestrators))]
-    public void Orchestrator_ReplayedFromARecordedHistory_DoesTheSameAgain(string orchestrator)
+    [MemberData(nameof(Jobs))]
+    public void Job_OfAnEarlierRelease_FailsWithTheAdvice(string orchestrator)
     {
-        var instances = recorded.Of(orchestrator);
+        Assert.NotEmpty(recorded.Of(orchestrator));
+        Assert.All(recorded.Of(orchestrator), instance =>
+        {
+            Assert.All(Replay(instance), execution =>
+            {
+                Assert.Equal(OrchestrationRuntimeStatus.Failed, execution.Completion?.Status);
+                AssertHasAdvice(execution.CustomStatus);
+            });
+            var (fault, status) = ReplayOfficially(instance);
+            Assert.NotNull(fault);
+            AssertHasAdvice(status);
 
-        Assert.True(instances.Count > 0, $"No history of '{orchestrator}' is recorded. Histories/README.md says how.");
-        None(instances.Select(Replay).OfType<string>());
-        None(instances.Select(ReplayOfficially).OfType<string>());
-    }
-
-    [Fact]
-    public void Orchestrator_ThatWasRecorded_IsStillThere() =>
-        Assert.Empty(recorded.Names.Except(Functions<OrchestrationTriggerAttribute>().Select(function => function.Name)));
-
-    [Fact]
-    public void Activity_ThatWasScheduled_IsStillThereAndReadsItsWholeInput()
-    {
-        var activities = Functions<ActivityTriggerAttribute>().ToDictionary(activity => activity.Name, activity => activity.Input.ParameterType);
-        var scheduled = recorded.Names.SelectMany(recorded.Of).SelectMany(instance => instance.Stored.History).OfType<ActivityScheduled>().ToList();
-
-        Assert.NotEmpty(scheduled);
-        None(scheduled
-            .Where(step => !activities.TryGetValue(step.Name, out var type) || !Holds(Read(step.Input, type), JsonNode.Parse(step.Input ?? "null")))
-            .Select(step => $"{step.Name} {step.Input}")
-            .Distinct());
+            void AssertHasAdvice(string? status)
+            {
+                var error = PayloadCodec.Converter.Deserialize<JobState>(status)!.Error!;
+                Assert.Equal(Upgraded, error.Message);
+                Assert.EndsWith($"pipeline restart {instance.Row.Info.Id}", error.Advice, StringComparison.Ordinal);
+            }
+        });
     }
 
     [Theory]
-    [InlineData("BatchJob", "ClaimSlots")]
-    [InlineData("BatchJob", "LayOutPartitions")]
-    [InlineData("TrainingJob", "ClaimSlots")]
-    [InlineData("TrainingJob", "TrainEstimator")]
-    [InlineData("SimulationJob", "ClaimSlots")]
-    public void Activity_ThatOnlySomeJobsCall_IsRecorded(string orchestrator, string activity) => Assert.Contains(
-        recorded.Of(orchestrator).SelectMany(instance => instance.Stored.History).OfType<ActivityScheduled>(), s => s.Name == activity);
-
-    // xUnit cuts the elements of a collection short, and what is wrong stands at their end.
-    private static void None(IEnumerable<string> faults)
+    [Trait("Tier", "Full")]
+    [InlineData("DatasetCompaction")]
+    [InlineData("DatasetOperation")]
+    [InlineData("JobCleanup")]
+    [InlineData("UploadWatch")]
+    public void Maintenance_OfAnEarlierRelease_Continues(string orchestrator)
     {
-        var all = string.Join('\n', faults);
-        Assert.True(all.Length == 0, all);
+        var instances = recorded.Of(orchestrator).Where(instance => instance.Row.Status != OrchestrationRuntimeStatus.Failed).ToList();
+
+        Assert.NotEmpty(instances);
+        Assert.DoesNotContain(instances.SelectMany(Replay), one => one.Completion?.Status == OrchestrationRuntimeStatus.Failed);
+        Assert.All(instances, instance => Assert.Null(ReplayOfficially(instance).Fault));
     }
 
-    /// <returns>Where the orchestrator fails though it did not when it was recorded; null if it goes on or ends as before.</returns>
-    private string? Replay((InstanceRow Row, StoredExecution Stored) instance)
+    private static Type? InputOf(string orchestrator) =>
+        Functions<OrchestrationTriggerAttribute>().Single(function => function.Name == orchestrator).Method.GetParameters()
+            .FirstOrDefault(parameter => !parameter.IsDefined(typeof(OrchestrationTriggerAttribute)))?.ParameterType;
+
+    // One execution for each beginning of the history.
+    private IEnumerable<OrchestrationExecution> Replay((InstanceRow Row, StoredExecution Stored) instance)
     {
         var (row, stored) = instance;
         HistoryEvent[] events = [.. stored.History.Where(e => e is not ScheduledAction)];
         for (var count = 1; count <= events.Length; count++)
         {
             var next = count < events.Length ? events[count].Sequence : long.MaxValue;
-            var steps = stored.History.OfType<ScheduledAction>().Where(step => step.Sequence < next);
-            var execution = new OrchestrationExecution(recorded.Environment, row.Info, stored.Input, new RecordedActions([.. steps]), static () => { });
+            var steps = new RecordedActions([.. stored.History.OfType<ScheduledAction>().Where(step => step.Sequence < next)]);
+            var execution = new OrchestrationExecution(recorded.Environment, row.Info, stored.Input, steps, static () => { });
             execution.Run(events[..count], replayed: events[count - 1].Sequence);
-            if (execution.Completion is { Status: OrchestrationRuntimeStatus.Failed } end && (count < events.Length || row.Status != end.Status))
-                return $"{row.Info.Name} '{row.Info.Id}', event {count} of {events.Length} ({events[count - 1].GetType().Name}): {end.Output}";
+            yield return execution;
         }
-
-        return null;
     }
 
-    // The official engine is stricter or milder in one place or another, and it is what runs on Azure.
-    private string? ReplayOfficially((InstanceRow Row, StoredExecution Stored) instance)
+    // The official engine is what runs on Azure.
+    private (string? Fault, string? Status) ReplayOfficially((InstanceRow Row, StoredExecution Stored) instance)
     {
-        var (row, stored) = instance;
-        var functions = recorded.Environment.Functions;
-        var input = Functions<OrchestrationTriggerAttribute>().Single(function => function.Name == row.Info.Name).Method.GetParameters()
-            .FirstOrDefault(parameter => !parameter.IsDefined(typeof(OrchestrationTriggerAttribute)));
-        return row.Status != OrchestrationRuntimeStatus.Failed
-            && OfficialReplay.Fault(row.Info, stored, context => functions.RunOrchestratorAsync(row.Info.Name, context), input?.ParameterType) is { } fault
-            ? $"{row.Info.Name} '{row.Info.Id}' in the official engine: {fault}"
-            : null;
+        var (info, functions) = (instance.Row.Info, recorded.Environment.Functions);
+        return OfficialReplay.Run(info, instance.Stored, context => functions.RunOrchestratorAsync(info.Name, context), InputOf(info.Name));
     }
-
-    private static JsonNode? Read(string? json, Type type)
-    {
-        var converter = PayloadCodec.Converter;
-        return JsonNode.Parse(converter.Serialize(converter.Deserialize(json, type)) ?? "null");
-    }
-
-    /// <summary>Whether everything that an older JSON value says stands in a newer one.</summary>
-    private static bool Holds(JsonNode? newer, JsonNode? older) => (newer, older) switch
-    {
-        (_, null) => true,
-        (JsonObject now, JsonObject then) => then.All(property => Holds(now[property.Key], property.Value)),
-        (JsonArray now, JsonArray then) => now.Count == then.Count && now.Zip(then).All(pair => Holds(pair.First, pair.Second)),
-        _ => JsonNode.DeepEquals(newer, older),
-    };
 
     private static IEnumerable<(string Name, MethodInfo Method, ParameterInfo Input)> Functions<TTrigger>()
         where TTrigger : Attribute =>
@@ -137,8 +116,6 @@ public sealed class RecordedHistoryTests(RecordedHistoryTests.Fixture recorded) 
             Environment = new ExecutionEnvironment(
                 new DurableFunctions(catalog, invoker), new PayloadCodec(new TaskHubOptions { Path = folder }.MaxPayloadBytes), NullLoggerFactory.Instance);
         }
-
-        public IEnumerable<string> Names => instances.Select(group => group.Key);
 
         internal ExecutionEnvironment Environment { get; }
 

@@ -1,7 +1,4 @@
-using Microsoft.DurableTask.Client;
-using Moq;
 using Pipeline.Jobs;
-using Pipeline.Uploads;
 
 namespace Pipeline.Tests.Jobs;
 
@@ -32,26 +29,4 @@ public sealed class OrchestrationIdTests
     [InlineData("upload", "sales 2026.v1", "upload-sales 2026.v1")]
     [InlineData("20260501-120000-abcdefgh", "0123456789ab-3-1-12", "20260501-120000-abcdefgh-0123456789ab-3-1-12")]
     public void Of_UsualName_IsTheIdThatItAlwaysWas(string purpose, string name, string expected) => Assert.Equal(expected, OrchestrationId.Of(purpose, name));
-
-    [Fact]
-    public async Task Find_WatchOfAnEarlierVersionStillRuns_IsThatOne()
-    {
-        var client = new Mock<DurableTaskClient>("test");
-        var old = new OrchestrationMetadata(nameof(UploadWatch), "upload-Umsätze") { RuntimeStatus = OrchestrationRuntimeStatus.Running };
-        client.Setup(c => c.GetInstanceAsync("upload-Umsätze", It.IsAny<CancellationToken>())).ReturnsAsync(() => old);
-
-        Assert.Equal("upload-Umsätze", await OrchestrationId.FindAsync(client.Object, "upload", "Umsätze", default));
-
-        old = new OrchestrationMetadata(nameof(UploadWatch), "upload-Umsätze") { RuntimeStatus = OrchestrationRuntimeStatus.Completed };
-        Assert.Equal(OrchestrationId.Of("upload", "Umsätze"), await OrchestrationId.FindAsync(client.Object, "upload", "Umsätze", default));
-    }
-
-    [Fact]
-    public async Task Find_TaskHubThatRefusesToLookForTheName_IsNoHindrance()
-    {
-        var client = new Mock<DurableTaskClient>("test");
-        client.Setup(c => c.GetInstanceAsync("upload-sales#eu", It.IsAny<CancellationToken>())).ThrowsAsync(new ArgumentException("The id holds a '#'."));
-
-        Assert.Equal(OrchestrationId.Of("upload", "sales#eu"), await OrchestrationId.FindAsync(client.Object, "upload", "sales#eu", default));
-    }
 }

@@ -25,7 +25,6 @@ public sealed class RunIdTests
     private static readonly Dictionary<string, Func<TaskOrchestrationContext, string, Task>> s_orchestrators = new()
     {
         [BatchOrchestrator.Name] = (context, input) => BatchOrchestrator.RunAsync(context, Read<JobInput>(input)),
-        [ScoringOrchestrator.Name] = (context, input) => ScoringOrchestrator.RunAsync(context, Read<JobInput>(input)),
         [ImportOrchestrator.Name] = (context, input) => ImportOrchestrator.RunAsync(context, Read<JobInput>(input)),
         [TotalsOrchestrator.Name] = (context, input) => TotalsOrchestrator.RunAsync(context, Read<JobInput>(input)),
         [SubjectOrchestrator.Name] = (context, input) => SubjectOrchestrator.RunAsync(context, Read<JobInput>(input)),
@@ -62,14 +61,10 @@ public sealed class RunIdTests
 
     [Theory]
     [MemberData(nameof(Orchestrators))]
-    public async Task FirstTurn_InputOfAnEarlierVersionOrOfASingleProcess_TakesTheRunFromTheContext(string orchestrator)
+    public async Task FirstTurn_InputOfASingleProcess_TakesTheRunFromTheContext(string orchestrator)
     {
-        const string Released = """{"Id":"job","Name":"test","SubmittedAt":"2026-05-01T11:59:00+00:00","Kind":"batch"}""";
-        var expected = new JobRun(
-            "job", orchestrator == GridOrchestrator.Name ? "012345" : "0123456789ab",
-            orchestrator == ScoringOrchestrator.Name ? null : s_now);
+        var expected = new JobRun("job", orchestrator == GridOrchestrator.Name ? "012345" : "0123456789ab", s_now);
 
-        Assert.Equal(expected, await FirstTaskAsync(orchestrator, Released, s_guid, s_now));
         Assert.Equal(expected, await FirstTaskAsync(orchestrator, await SubmitAsync(Topology.SingleProcess), s_guid, s_now));
     }
 

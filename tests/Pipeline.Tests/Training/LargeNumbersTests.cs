@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Pipeline.Training;
 
 namespace Pipeline.Tests.Training;
@@ -76,27 +75,6 @@ public sealed class LargeNumbersTests : IDisposable
 
         Assert.Equal([Start + 3, Start + 30, Start + 3, Start + 30], Enumerable.Range(0, 4).Select(i => Math.Round(all.QuantityOf(i), 3)));
         Assert.Equal(1.5, Metrics.Of("mae", all), 4);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void AddBytes_SamplesOfVersionOne_AreReadToo(bool isImage)
-    {
-        float[] inputs = [1.5f, 2, 3, 4];
-        float[] labels = [7, 8];
-        byte[] stored = [.. isImage ? [1, 2, 3, 4] : MemoryMarshal.AsBytes(inputs.AsSpan()), .. MemoryMarshal.AsBytes(labels.AsSpan())];
-        var (old, copy) = (new Samples(2, isImage), new Samples(2, isImage));
-
-        old.AddBytes(stored, 2);
-        copy.AddBytes(old.ToBytes(), 2);
-
-        foreach (var samples in new[] { old, copy })
-        {
-            Assert.Equal([7, 8], samples.Labels);
-            Assert.Equal(isImage ? [] : [1.5, 2, 3, 4], samples.Numbers);
-            Assert.Equal(isImage ? [1, 2, 3, 4] : [], samples.Pixels);
-        }
     }
 
     private static DataReport Report(double[] values, double origin)

@@ -16,6 +16,7 @@ public static class SubjectOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var first = context.StartRun(job);
         var run = new JobRun(job.Id, first.Run);
         var progress = new JobProgress("plan");

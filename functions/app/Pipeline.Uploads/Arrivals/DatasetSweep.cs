@@ -125,7 +125,7 @@ internal sealed partial class DatasetSweep(
         DurableTaskClient client, ArrivalFolder folder, DateTimeOffset announced, List<string> watches, CancellationToken ct)
     {
         await imports.RecoverAsync(client, folder, ct);
-        var id = await UploadWatch.IdOfAsync(client, folder.Dataset, ct);
+        var id = UploadWatch.IdOf(folder.Dataset);
         var watch = await client.GetInstanceAsync(id, ct);
         var hasFailed = watch?.RuntimeStatus == OrchestrationRuntimeStatus.Failed;
         if (watch is { IsCompleted: false } && !(folder.HasWork && HasEnded(folder))) return Progress.Loading;

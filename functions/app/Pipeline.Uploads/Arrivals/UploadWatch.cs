@@ -52,13 +52,12 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
     /// <summary>Whether an object says that all files of a delivery are there.</summary>
     internal static bool EndsUpload(string path) => SuccessMarkers.Is(path) || CommitManifests.IsOfStream(path);
 
-    internal static Task<string> IdOfAsync(DurableTaskClient client, string dataset, CancellationToken ct) =>
-        OrchestrationId.FindAsync(client, "upload", dataset, ct);
+    internal static string IdOf(string dataset) => OrchestrationId.Of("upload", dataset);
 
     /// <summary>Tells a dataset's watch that something has come, and whether that was the last of its upload.</summary>
     internal static async Task SignalAsync(DurableTaskClient client, string dataset, bool isLast, CancellationToken ct)
     {
-        var id = await IdOfAsync(client, dataset, ct);
+        var id = IdOf(dataset);
         if (await client.StartOnceAsync(nameof(UploadWatch), id, dataset, ct))
             await client.WaitForInstanceStartAsync(id, ct);
         // Should the watch end between these two lines, this fails, the trigger fires again, and a new watch starts.

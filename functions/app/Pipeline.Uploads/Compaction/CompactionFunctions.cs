@@ -106,13 +106,13 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
     {
         if (await listing.Log.FindAsync(dataset, ct) is not { } table || !TotalsTables.Is(table) || table.Removed.Count < options.MinFiles)
             return false;
-        var last = await client.GetInstanceAsync(await OrchestrationId.FindAsync(client, "compact", dataset, ct), ct);
+        var last = await client.GetInstanceAsync(OrchestrationId.Of("compact", dataset), ct);
         return last is null || time.GetUtcNow() - last.LastUpdatedAt >= s_vacuumInterval;
     }
 
     private static async Task<string> StartAsync(DurableTaskClient client, string dataset, CancellationToken cancellationToken)
     {
-        var id = await OrchestrationId.FindAsync(client, "compact", dataset, cancellationToken);
+        var id = OrchestrationId.Of("compact", dataset);
         if (await client.StartOnceAsync(CompactionOrchestrator.Name, id, dataset, cancellationToken)) return id;
         try
         {

@@ -20,6 +20,7 @@ public static class ImportOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var first = context.StartRun(job);
         var run = first.Run;
         var (progress, filesWithHints) = (new JobProgress("plan"), 0);

@@ -36,8 +36,7 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
         _client = new ClusterClient(_service, options.Local, directory);
         var slots = new MemberSlots(options.Local, journal, options.Settings.PollingInterval);
         capacity.Refused += slots.NoteRefusal;
-        var declined = new DeclinedTasks([.. options.Labels, TaskPlacement.LabelOf(options.Member)], slots);
-        var shims = new FunctionShims(functions, options.Local, declined, loggers, _abort.Token);
+        var shims = new FunctionShims(functions, options.Local, loggers, _abort.Token);
         var versioning = new VersioningSettings
         {
             Version = options.Local.DefaultVersion,

@@ -13,11 +13,10 @@ namespace Pipeline.Embedded.Cluster;
 /// <summary>Hands the app's functions to the engine, in the official shims.</summary>
 /// <param name="functions">The functions. An unknown name fails its orchestration or activity.</param>
 /// <param name="options">The versions that this member runs.</param>
-/// <param name="declined">Decides which activities are for other members.</param>
 /// <param name="loggers">For orchestrators.</param>
 /// <param name="abort">The token of activities; cancelled when the member has waited long enough to stop.</param>
 internal sealed class FunctionShims(
-    IDurableFunctions functions, TaskHubOptions options, DeclinedTasks declined, ILoggerFactory loggers, CancellationToken abort)
+    IDurableFunctions functions, TaskHubOptions options, ILoggerFactory loggers, CancellationToken abort)
     : INameVersionObjectManager<TaskOrchestration>, INameVersionObjectManager<TaskActivity>
 {
     private readonly DurableTaskShimFactory _factory = new(
@@ -44,8 +43,6 @@ internal sealed class FunctionShims(
     {
         if (!options.TakesUp(version ?? ""))
             throw new SessionAbortedException($"Version {version} needs a newer member.");
-        if (declined.TryDecline(input))
-            return DeclinedTasks.Answer;
         try
         {
             var result = await functions.RunActivityAsync(name, context.InstanceId, input?.GetRawText(), abort);

@@ -25,9 +25,7 @@ internal sealed class JsonInputContext(TaskOrchestrationContext inner, string? i
     public override T GetInput<T>() => PayloadCodec.Converter.Deserialize<T>(input)!;
 
     public override Task<TResult> CallActivityAsync<TResult>(TaskName name, object? input = null, TaskOptions? options = null) =>
-        input is IPlacedTask { Requires.Count: > 0 } placed
-            ? DeclinedTasks.CallAsync<TResult>(inner, name, placed, WithoutRetryOfCrashes(options))
-            : inner.CallActivityAsync<TResult>(name, input, WithoutRetryOfCrashes(options));
+        inner.CallActivityAsync<TResult>(name, input, WithoutRetryOfCrashes(options));
 
     public override Task<TResult> CallSubOrchestratorAsync<TResult>(
         TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>

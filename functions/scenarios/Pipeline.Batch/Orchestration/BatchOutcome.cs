@@ -35,8 +35,4 @@ public sealed record BatchOutcome(
     /// <summary>Whether the job has committed, but storage failed afterwards. A statement then has no result.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsUnfinished { get; init; }
-
-    /// <summary>In released histories: this many tasks must rewrite files, and then the final task runs again.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public int Rewrites { get; init; }
 }

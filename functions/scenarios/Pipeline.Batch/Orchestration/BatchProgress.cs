@@ -53,13 +53,6 @@ internal sealed class BatchProgress(Action<JobState> show)
         _stages[at + 1] = _stages[at + 1] with { DependsOn = [name] };
     }
 
-    /// <summary>A stage and a last task are added to the plan.</summary>
-    public void Extend(string after, BatchShapeStage stage, string last)
-    {
-        _progress = _progress with { Stages = _progress.Stages + 2, TasksTotal = _progress.TasksTotal + stage.Tasks + 1 };
-        if (_stages.Count > 0) _stages.AddRange(new StageProgress(stage.Name, [after], 0, stage.Tasks), new(last, [stage.Name], 0, 1));
-    }
-
     public void Enter(string stage)
     {
         _progress = _progress with { Stage = stage, StageNumber = _progress.StageNumber + 1 };

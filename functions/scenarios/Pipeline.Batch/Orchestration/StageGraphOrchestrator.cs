@@ -27,9 +27,6 @@ internal sealed class StageGraphOrchestrator(
         return Task.WhenAll(stages);
     }
 
-    /// <summary>Runs one more stage after all others.</summary>
-    public Task RunAsync(BatchShapeStage stage) => RunStageAsync(shape.Stages.Count, stage, []);
-
     /// <summary>A chunk's number in its id. It is octal, so that every eight chunks get all eight partitions of the task hub.</summary>
     /// <remarks>A partition is the low bits of the id's FNV-1a hash, which differ if the ids differ only in one octal digit.</remarks>
     public static string ChunkNumber(int index) => Convert.ToString(index, toBase: 8);

@@ -37,8 +37,8 @@ public sealed record BatchPlan(
     /// <summary>The same, with their types.</summary>
     internal IReadOnlyList<Stage> Graph => _stages;
 
-    /// <summary>The stage of a task. Released plans lack the stage that rewrites files, which ran after all of theirs.</summary>
-    internal Stage StageOf(BatchTaskRef task) => task.Stage < Graph.Count ? Graph[task.Stage] : new RewriteStage();
+    /// <summary>The stage of a task.</summary>
+    internal Stage StageOf(BatchTaskRef task) => Graph[task.Stage];
 
     /// <summary>The block of a stage that has one.</summary>
     internal ScanBlock BlockOf(int stage) => ((BlockStage)Graph[stage]).Block;
@@ -55,7 +55,7 @@ public sealed record BatchPlan(
     /// <summary>How many threads a task has.</summary>
     public int Threads { get; init; } = 1;
 
-    /// <summary>How many of its tasks run at a time over local files; 0 with other storage, and in released plans.</summary>
+    /// <summary>How many of its tasks run at a time over local files; 0 with other storage.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Cores { get; init; }
 

@@ -15,7 +15,7 @@ internal sealed class ScoringJobKind(BatchPlanner planner, AzurePrices prices) :
     public override SpecTable Fields => Own.Table;
 
     /// <inheritdoc/>
-    public override string FormerOrchestrator => ScoringOrchestrator.Name;
+    public override string FormerOrchestrator => "ScoringJob";
 
     /// <summary>The batch job that a spec is short for.</summary>
     /// <exception cref="SpecException">It is not valid; all faults at once.</exception>

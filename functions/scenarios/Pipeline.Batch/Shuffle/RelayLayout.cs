@@ -34,8 +34,7 @@ internal sealed record RelayLayout(int Partitions, IReadOnlyList<RelayTask> Task
     /// <param name="options">Those of the job.</param>
     public static RelayLayout? Of(ReduceStage stage, IReadOnlyList<(int Stage, IReadOnlyList<long[]> Bytes)> inputs, BatchOptions options)
     {
-        // A released plan may shuffle a table itself, whose SQL does not read the rows of a shuffle.
-        if (options.ShufflePartitions is not null || stage.Block.Shuffled.Any(table => table.ComputedHash is null)) return null;
+        if (options.ShufflePartitions is not null) return null;
         var total = inputs.Sum(input => input.Bytes.Sum(task => task.Sum()));
         var taskBytes = options.TaskSize ?? TaskPacking.LargestShare;
         var fanOut = (int)Math.Clamp(Math.Ceiling((double)total / stage.Partitions / taskBytes), 1, MaxSegments);

@@ -18,10 +18,7 @@ public record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Derived, I
     [JsonIgnore]
     public IReadOnlyList<IReadOnlyList<PartitionShare>>? Shares { get; init; }
 
-    /// <summary>
-    /// The table that its tasks deal out: the rows that it emits or, in plans of earlier releases, a table of the job. Null for other
-    /// kinds.
-    /// </summary>
+    /// <summary>The rows that its tasks hash-partition; null for other kinds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TableShuffle? Shuffle { get; init; }
 

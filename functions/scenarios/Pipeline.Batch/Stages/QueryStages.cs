@@ -114,19 +114,10 @@ internal sealed record ReduceStage : BlockStage
     public override bool NeedsLayout => true;
 }
 
-/// <summary>Each task hash-partitions a split of a table. Only released plans have it; a <see cref="ScanStage"/> does that now.</summary>
-internal sealed record TableShuffleStage : Stage
+/// <summary>A stage of an earlier release, whose tasks cannot run. Its plan must still be read to delete its job.</summary>
+internal sealed record ObsoleteStage : Stage
 {
-    public TableShuffleStage(BatchStage stored) : base(stored, StageKind.TableShuffle)
+    public ObsoleteStage(BatchStage stored) : base(stored, StageKind.Obsolete)
     {
     }
-
-    public override int PlannedTasks => Tasks.Count;
-
-    public override int LaidOutTasks => Collectors > 0 ? Collectors : Tasks.Count;
-
-    public override bool NeedsLayout => MayStay;
-
-    public override IEnumerable<int> Dependencies(BatchPlan plan, int index) =>
-        MayStay ? plan.OthersOf(index).Select(shuffle => shuffle.Stage) : [];
 }

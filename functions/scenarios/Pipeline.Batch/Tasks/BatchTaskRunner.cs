@@ -83,7 +83,6 @@ public sealed class BatchTaskRunner
             { Collectors: > 0 } => _queries.CollectAsync(plan, task, cancellationToken),
             BlockStage stage => RunBlockAsync(plan, task, stage, cancellationToken),
             DeriveStage stage => _queries.DeriveAsync(plan, task, stage, cancellationToken),
-            TableShuffleStage stage => _queries.ShuffleTableAsync(plan, task, stage, cancellationToken),
             SortStage => _queries.SortAsync(plan, task, cancellationToken),
             ResultStage => _queries.RunFinalQueryAsync(plan, task.JobRun, cancellationToken),
             _ => Sessions.WithMemoryAsync(plan, () => RunOutputTaskAsync(plan, task, publisher, cancellationToken), cancellationToken),

@@ -67,16 +67,6 @@ internal sealed class QueryTasks(
             (session, sql, path) => writer.WriteResultAsync(plan, output, session, sql, path, ct), ct);
     }
 
-    public Task<TaskReport> ShuffleTableAsync(BatchPlan plan, BatchTaskRef task, TableShuffleStage stage, CancellationToken ct)
-    {
-        var ((table, partitions), split) = (stage.Shuffle!, stage.Tasks[task.Index]);
-        return writer.WriteShuffleAsync(
-            plan, task, split.Files, input => inputs.AddSplitAsync(input, plan, task.JobRun, table.Read, split, ct),
-            (session, folder) => PartitionAsync(
-                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes), folder, isRandom: false, ct),
-            ct);
-    }
-
     /// <summary>Runs a task of the second level of a shuffle. It merges the states of a group, which keeps their order.</summary>
     public Task<TaskReport> RelayAsync(BatchPlan plan, BatchTaskRef task, ReduceStage stage, CancellationToken ct)
     {

@@ -34,7 +34,6 @@ internal sealed class GangPlacer(
         {
             Address = new Uri(free[0].Url).IdnHost,
             Addresses = [.. free.Take(hosts).Select(member => new Uri(member.Url).IdnHost)],
-            // In a history of version 1.5, any member may receive a host's activity first, and declines it.
             StartSeconds = 30 + (5 * (await placement.FindMembersAsync([], ct))!.Count),
         };
     }

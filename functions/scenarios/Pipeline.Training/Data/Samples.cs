@@ -84,25 +84,12 @@ internal sealed class Samples(int width, bool isImage)
     /// <param name="count">How many they are.</param>
     public void AddBytes(ReadOnlySpan<byte> bytes, int count)
     {
-        // Version 1.0.0 stored numbers and labels in 32 bits.
-        var isSingle = bytes.Length != (long)count * Stride;
-        var labels = bytes[^(count * (isSingle ? sizeof(float) : sizeof(double)))..];
+        var labels = bytes[^(count * sizeof(double))..];
         var inputs = bytes[..^labels.Length];
         if (isImage)
             Pixels.AddRange(inputs);
         else
-            Add(Numbers, inputs, isSingle);
-        Add(Labels, labels, isSingle);
-    }
-
-    private static void Add(List<double> target, ReadOnlySpan<byte> bytes, bool isSingle)
-    {
-        if (!isSingle)
-        {
-            target.AddRange(MemoryMarshal.Cast<byte, double>(bytes));
-            return;
-        }
-        foreach (var value in MemoryMarshal.Cast<byte, float>(bytes))
-            target.Add(value);
+            Numbers.AddRange(MemoryMarshal.Cast<byte, double>(inputs));
+        Labels.AddRange(MemoryMarshal.Cast<byte, double>(labels));
     }
 }

@@ -36,6 +36,7 @@ public sealed class EvaluationFunctions(IServiceProvider services, JobSpecs spec
     [Function(Orchestrator)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var run = context.StartRun(job);
         var progress = new JobProgress("plan", 1, Stages);
         Show(progress);

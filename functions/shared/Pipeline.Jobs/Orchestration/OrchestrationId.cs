@@ -1,5 +1,3 @@
-using Microsoft.DurableTask.Client;
-
 namespace Pipeline.Jobs;
 
 /// <summary>The ids of orchestrations that are derived from names, such as that of a dataset: the same name, the same id.</summary>
@@ -16,22 +14,6 @@ internal static class OrchestrationId
         ? plain
         // No plain id has a dot here, so that no name can be chosen to meet the hash of another.
         : $"{purpose}.{Fingerprint.Of(name)}";
-
-    /// <summary>The same, or the plain id while something still runs under it: it was started before ids were made so.</summary>
-    public static async Task<string> FindAsync(DurableTaskClient client, string purpose, string name, CancellationToken cancellationToken)
-    {
-        var id = Of(purpose, name);
-        if (Plain(purpose, name) is var plain && plain == id)
-            return id;
-        try
-        {
-            return await client.GetInstanceAsync(plain, cancellationToken) is { IsCompleted: false } ? plain : id;
-        }
-        catch (Exception) when (!cancellationToken.IsCancellationRequested)
-        {
-            return id; // A task hub that refuses the id has nothing under it.
-        }
-    }
 
     private static string Plain(string purpose, string name) => $"{purpose}-{name}";
 

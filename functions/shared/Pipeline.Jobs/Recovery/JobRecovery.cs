@@ -20,6 +20,8 @@ internal sealed class JobRecovery(IEnumerable<IJobKind> kinds, IObjectStore stor
     /// <summary>Restarts a job that is due for it, unless it is a step. Returns the instance as it is then.</summary>
     public async Task<OrchestrationMetadata> RestartIfDueAsync(DurableTaskClient client, OrchestrationMetadata job, CancellationToken ct)
     {
+        if (job.RuntimeStatus == Failed && kinds.Of(job) is { } kind)
+            await JobUpgrade.CleanUpAsync(client, job, kind, store.Innermost(), time, ct);
         if (await NextInputAsync(job, ct) is not { Restarts.IsStep: false } input) return job;
         try
         {

@@ -7,7 +7,7 @@ namespace Pipeline.Jobs;
 /// follows from its window: how many tasks it has queued or running. The others wait here.
 /// </summary>
 /// <param name="context">The orchestration.</param>
-/// <param name="share">Null to hold nothing back and to add nothing to the history: see <see cref="JobInput.FirstWindow"/>.</param>
+/// <param name="share">Null to hold nothing back and to add nothing to the history: see <see cref="OrchestrationInput.FirstWindow"/>.</param>
 /// <param name="firstWindow">The window until the share is known.</param>
 /// <param name="isContinued">Whether an earlier history of the orchestration may have left a claim.</param>
 internal sealed class JobSlots(TaskOrchestrationContext context, JobShare? share, int firstWindow = 0, bool isContinued = false)

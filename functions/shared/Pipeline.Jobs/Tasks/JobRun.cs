@@ -10,7 +10,7 @@ namespace Pipeline.Jobs;
 /// <param name="StartedAt">When the run began, told to its first task alone: see <see cref="JobCancellation.ForgetAsync"/>.</param>
 public sealed record JobRun(string JobId, string Run, DateTime? StartedAt = null)
 {
-    /// <summary>For the tasks that plan and end a run: see <see cref="JobInput.Restarts"/>.</summary>
+    /// <summary>For the tasks that plan and end a run: see <see cref="OrchestrationInput.Restarts"/>.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Restarts { get; init; }
 

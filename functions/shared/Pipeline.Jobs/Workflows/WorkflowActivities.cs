@@ -150,7 +150,7 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
 /// <param name="Attempt">The attempt, starting at 1.</param>
 public sealed record StepAttempt(JobRun Run, int Step, int Attempt)
 {
-    /// <inheritdoc cref="JobInput.Owner"/>
+    /// <inheritdoc cref="OrchestrationInput.Owner"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Owner? Owner { get; init; }
 }
@@ -170,7 +170,7 @@ public sealed record StepAdmission(string Orchestrator, string Kind, string Name
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Priority { get; init; }
 
-    /// <inheritdoc cref="JobInput.Title"/>
+    /// <inheritdoc cref="OrchestrationInput.Title"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Title { get; init; }
 }

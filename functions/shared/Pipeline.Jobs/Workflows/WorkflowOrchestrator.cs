@@ -37,6 +37,7 @@ public sealed class WorkflowOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var run = context.StartRun(job);
         var workflow = new WorkflowOrchestrator(context, job, run with { StartedAt = null }, await PlanAsync(context, run));
         await workflow.RunStepsAsync();

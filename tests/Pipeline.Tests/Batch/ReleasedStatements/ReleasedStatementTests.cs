@@ -1,11 +1,10 @@
 using System.IO.Compression;
 using System.Text.Json;
-using Pipeline.Batch;
 using Pipeline.Jobs;
 
 namespace Pipeline.Tests.Batch.ReleasedStatements;
 
-/// <summary>Each kind of statement is admitted and planned as in a release, and that release's stored plans still run.</summary>
+/// <summary>Each kind of statement is admitted and planned as recorded, and has its effect on the tables of each release.</summary>
 [Trait("Tier", "Full")]
 public sealed class ReleasedStatementTests
 {
@@ -35,33 +34,25 @@ public sealed class ReleasedStatementTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task StoredPlans_OfARelease_HaveTheirEffectWithoutThePlanner(string release)
+    public async Task Statements_OnTheTablesOfARelease_HaveTheirEffect(string release)
     {
         await using var app = new StatementApp();
         StoreArchive.Extract(ArchiveOf(release), app.Folder[""]);
         await app.StartAsync();
-        var runs = JsonSerializer.Deserialize<Dictionary<string, JobRun>>(await File.ReadAllTextAsync(app.Folder[Runs]))!;
+        var names = JsonSerializer.Deserialize<Dictionary<string, JobRun>>(await File.ReadAllTextAsync(app.Folder[Runs]))!.Keys;
 
-        Assert.NotEmpty(runs);
-        await Assert.AllAsync(runs, async run =>
+        Assert.NotEmpty(names);
+        foreach (var one in StatementCase.All.IntersectBy(names, one => one.Name))
         {
-            await RunPlanAsync(app, run.Value);
-            await StatementCase.All.Single(one => one.Name == run.Key).VerifyAsync(app.Folder.QueryAsync);
-        });
+            await app.RunAsync(one);
+            await one.VerifyAsync(app.Folder.QueryAsync);
+        }
     }
 
     private static IEnumerable<string> Recorded() =>
         Directory.GetFiles(StatementCase.Folder, "*.zip").Select(path => Path.GetFileNameWithoutExtension(path));
 
     private static string ArchiveOf(string release) => Path.Combine(StatementCase.Folder, $"{release}.zip");
-
-    private static async Task RunPlanAsync(StatementApp app, JobRun run)
-    {
-        var activities = app.Get<BatchActivities>();
-        var plan = await app.Get<JobPlans>().ReadAsync<BatchPlan>(run, default);
-        foreach (var (index, stage) in plan.Stages.Index()) await BatchBed.RunStageAsync(activities, run, stage.Shape, index, []);
-        Assert.Null((await activities.RunFinalTask(run, default)).Report.Error);
-    }
 
     // No statement reads what another writes, so all plans are valid for the store as it was before the first.
     private static async Task RecordAsync(string release)

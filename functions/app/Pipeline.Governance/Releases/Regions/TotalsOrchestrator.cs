@@ -21,6 +21,7 @@ public static class TotalsOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
+        context.EnsureIsOfThisRelease(job);
         var first = context.StartRun(job);
         var run = new JobRun(job.Id, first.Run);
         var progress = new JobProgress("plan");

@@ -13,7 +13,6 @@ namespace Pipeline.Jobs;
 /// <param name="onChange">Called when <see cref="WaitNote"/> has changed.</param>
 internal sealed class RunnerCalls(TaskOrchestrationContext context, OfferedTask template, Action onChange) : IDisposable
 {
-    private static readonly Version s_firstVersion = new(1, 6);
     private static readonly TimeSpan s_minInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_maxInterval = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_handover = TimeSpan.FromSeconds(10);
@@ -36,9 +35,7 @@ internal sealed class RunnerCalls(TaskOrchestrationContext context, OfferedTask 
     /// <summary>The template of the offers of a job; null if its tasks are activities in the task hub.</summary>
     public static OfferedTask? TemplateOf(TaskOrchestrationContext context, RunnerSite site, JobShare share, IReadOnlyList<string> labels)
     {
-        // While a cluster is upgraded, a member that knows no offers may still replay an orchestration of its own version.
-        var isOlder = Version.TryParse(context.Version, out var version) && version < s_firstVersion;
-        if (site == RunnerSite.None || (site == RunnerSite.Members && isOlder))
+        if (site == RunnerSite.None)
             return null;
         return new OfferedTask(share.Job, "", context.InstanceId, "", "", labels)
         {

@@ -3,7 +3,7 @@ namespace Pipeline.Jobs;
 /// <summary>Which runners a job's tasks are offered to. Histories store the numbers.</summary>
 internal enum RunnerSite
 {
-    /// <summary>None: the tasks are activities in the task hub. A history of version 1.5 has this value for every job.</summary>
+    /// <summary>None: the tasks are activities in the task hub.</summary>
     None = 0,
 
     /// <summary>The runners of pools.</summary>

@@ -54,9 +54,6 @@ public sealed record ScanBlock(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<ColocatedTable>? Colocated { get; init; }
 
-    /// <summary>Whether it only filters rows for the final step, which then does the work. Only in plans of earlier releases.</summary>
-    public bool IsGathered { get; init; }
-
     /// <summary>The condition of the partials of some groups; null where the block makes none.</summary>
     /// <param name="number">Which part of the groups.</param>
     /// <param name="of">How many parts there are.</param>
