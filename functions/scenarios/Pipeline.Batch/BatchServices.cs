@@ -85,7 +85,7 @@ public static class BatchServices
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(function);
-        if (services.Any(service => service.ImplementationInstance is BatchFunction other && NameScope.Same(other.Name, name)))
+        if (services.Any(service => service.ImplementationInstance is BatchFunction other && SqlNames.Same(other.Name, name)))
             throw new ArgumentException($"The app already has a batch function '{name}'. Choose another name.", nameof(name));
         try
         {

@@ -219,7 +219,7 @@ internal sealed class AccessGraph(
 
     private async Task<AccessNode> DatasetAsync(AccessNode node, string name)
     {
-        if (NameScope.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)) return node;
+        if (SqlNames.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)) return node;
         if (DroppedNames.Contains(name)) return node with { IsPrivate = true, HasUnknownSources = true };
         node = await Relations.FindAsync(name, ct) switch
         {

@@ -36,7 +36,7 @@ internal sealed record Grant(string Grantee, Privilege Privilege, string? Granto
         FirstMade = FirstMade ?? Since,
     };
 
-    public bool IsTo(string principal) => NameScope.Same(Grantee, principal);
+    public bool IsTo(string principal) => SqlNames.Same(Grantee, principal);
 
     public bool AppliesTo(Identity user) => Grantee == Public || user.ActsAs(Grantee);
 }
@@ -156,7 +156,7 @@ internal sealed record AccessRules
             Copies = Copies.ToImmutableDictionary(pair => pair.Key, pair => IsOther(pair.Value) ? pair.Value : removed),
         };
 
-        bool IsOther(string name) => !NameScope.Same(name, principal);
+        bool IsOther(string name) => !SqlNames.Same(name, principal);
     }
 
     private static string MembershipOf(string group, string member) => $"{group}/{member}";

@@ -112,7 +112,7 @@ internal sealed class GrantChange(AccessCheck check, AccessNode node)
     {
         var user = check.Rules.WithGroups(new Identity(grantee));
         var granted = DataUse.Datasets(check.Rules.Objects.Where(pair => pair.Value.GrantedTo(user) >= privilege).Select(pair => pair.Key));
-        return [.. granted.Where(name => NameScope.Same(DataUse.Schema(SchemaNames.PrefixOf(name) ?? SchemaNames.Public), node.Subject))
+        return [.. granted.Where(name => SqlNames.Same(DataUse.Schema(SchemaNames.PrefixOf(name) ?? SchemaNames.Public), node.Subject))
             .Order(StringComparer.Ordinal).Select(DataUse.Dataset)];
     }
 

@@ -319,7 +319,7 @@ internal sealed class GrantedAccess(
         var ofJob = DataFlow.Current?.JobId is { } jobId ? (await documents.FindJobAsync(jobId, ct))?.Use : null;
         foreach (var use in (AccessContext.Current?.Admitted ?? []).Append(ofJob).OfType<DataUse>())
         {
-            var isBehindView = use.ViewSources.Any(source => NameScope.Same(Securables.KeyOf(source), subject));
+            var isBehindView = use.ViewSources.Any(source => SqlNames.Same(Securables.KeyOf(source), subject));
             if (isBehindView && await check.FindDenialAsync(use with { Outputs = [] }) is null) return null;
         }
 

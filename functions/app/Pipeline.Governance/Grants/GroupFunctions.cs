@@ -37,7 +37,7 @@ public sealed class GroupFunctions(IServiceProvider services)
         string name,
         CancellationToken cancellationToken)
     {
-        if (!AccessSettings.IsName(name) || NameScope.Same(name, Grant.Public))
+        if (!AccessSettings.IsName(name) || SqlNames.Same(name, Grant.Public))
             throw Invalid($"A group name has 1 to {AccessSettings.LongestName} letters, digits, '.', '-', '_' or '@', and is not public.");
         var faults = new List<SpecFault>();
         var body = await Responses.ReadBodyAsync(request, MaxBodyBytes, cancellationToken);

@@ -20,7 +20,7 @@ internal sealed class PinnedVersions(RelationCatalog relations, DeltaLog log, Ca
         {
             foreach (var variant in (await TableVariants.ResolveAsync(view.Query, ct)).Variants)
             {
-                var written = view.Tables.FirstOrDefault(table => NameScope.Same(table.Key, variant.Table)).Value;
+                var written = view.Tables.FirstOrDefault(table => SqlNames.Same(table.Key, variant.Table)).Value;
                 if (variant is { Version: null, AsOf: null } || written is null || ConnectedName.Is(written)) continue;
                 var name = await relations.Names.ResolveAsync(written, ct) ?? written;
                 if ((await relations.FindAsync(name, ct)).Table is not { } latest) continue;

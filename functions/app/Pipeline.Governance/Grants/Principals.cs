@@ -14,7 +14,7 @@ internal sealed class Principals(UserStore users)
     {
         if (written.Length > MaxNameLength || written.Any(char.IsControl))
             throw Unknown($"A user or a group has a name of up to {MaxNameLength} characters, without control characters.");
-        if (NameScope.Same(written, Grant.Public)) return Grant.Public;
+        if (SqlNames.Same(written, Grant.Public)) return Grant.Public;
         string?[] candidates = written.Split(':', 3) switch
         {
             // Neither Microsoft Entra nor the Functions host can be asked whether these exist.

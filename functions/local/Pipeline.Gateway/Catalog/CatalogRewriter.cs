@@ -45,7 +45,7 @@ internal sealed class CatalogRewriter
         var name = string.Concat(Enumerable.Range(1, _sql.Count - 1).Select(_sql.Name));
         if (name == "all") return "SELECT name, setting, short_desc AS description FROM pg_settings ORDER BY lower(name)";
         if (name == "transactionisolationlevel") name = "transaction_isolation";
-        var spelling = settings.Values.Keys.FirstOrDefault(known => NameScope.Same(known, name))
+        var spelling = settings.Values.Keys.FirstOrDefault(known => SqlNames.Same(known, name))
             ?? throw new PgException(SqlState.UnknownObject, $"There is no setting \"{name}\". To see a table's columns, use DESCRIBE.");
         return $"SELECT {SqlText.Literal(settings.Values[name])} AS {SqlText.Name(settings.IsPostgres ? spelling : name)}";
     }

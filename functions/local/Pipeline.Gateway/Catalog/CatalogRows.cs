@@ -143,7 +143,7 @@ internal sealed class CatalogRows(QueryApi api, SessionSettings settings, NamedO
 
         object?[] Row(string name, string letter, IEnumerable<string> columns, string body)
         {
-            var numbers = columns.Select(column => table.Columns.TakeWhile(other => !NameScope.Same(other.Name, column)).Count() + 1);
+            var numbers = columns.Select(column => table.Columns.TakeWhile(other => !SqlNames.Same(other.Name, column)).Count() + 1);
             return [OidOf($"{table.Name}/{name}"), OidOf(table.Name), name, letter, $"[{string.Join(',', numbers)}]", body];
         }
     }

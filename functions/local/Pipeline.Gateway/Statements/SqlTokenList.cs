@@ -65,7 +65,7 @@ internal sealed class SqlTokenList(List<(string Gap, string Text)> tokens)
 
     /// <summary>Whether some words follow each other anywhere.</summary>
     public bool Has(params string[] words) => Enumerable.Range(0, Count)
-        .Where(i => NameScope.Same(this[i], words[0])).Any(i => words.Index().All(word => Word(i + word.Index) == word.Item));
+        .Where(i => SqlNames.Same(this[i], words[0])).Any(i => words.Index().All(word => Word(i + word.Index) == word.Item));
 
     /// <summary>The parenthesis that closes one; -1 if there is none.</summary>
     public int Closing(int open)

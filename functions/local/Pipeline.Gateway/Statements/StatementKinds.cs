@@ -15,7 +15,7 @@ internal static class StatementKinds
     public static bool ChangesRows(SqlTokenList sql) => VerbOf(sql) is "INSERT" or "UPDATE" or "DELETE" or "MERGE";
 
     public static bool HasReturning(SqlTokenList sql) => ChangesRows(sql)
-        && Enumerable.Range(1, sql.Count).Any(i => NameScope.Same(sql[i], "RETURNING") && sql[i - 1] != "." && sql.Word(i - 1) != "AS");
+        && Enumerable.Range(1, sql.Count).Any(i => SqlNames.Same(sql[i], "RETURNING") && sql[i - 1] != "." && sql.Word(i - 1) != "AS");
 
     public static bool CreatesTemporary(SqlTokenList sql) => sql.Word(0) == "CREATE"
         && Enumerable.Range(1, 2 * HeadLength).Any(i => sql.Name(i) is "temp" or "temporary" or "pg_temp");

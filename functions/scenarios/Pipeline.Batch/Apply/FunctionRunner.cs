@@ -46,7 +46,7 @@ internal sealed class FunctionRunner(IEnumerable<BatchFunction> functions, IServ
         }, ct);
     }
 
-    private BatchFunction? Find(string name) => functions.FirstOrDefault(function => NameScope.Same(function.Name, name));
+    private BatchFunction? Find(string name) => functions.FirstOrDefault(function => SqlNames.Same(function.Name, name));
 
     private BatchFunction Get(string name) => Find(name)
         ?? throw new SpecException("/apply/function",

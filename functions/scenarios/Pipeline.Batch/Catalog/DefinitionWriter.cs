@@ -16,7 +16,7 @@ internal static class DefinitionWriter
         if (!tokens.Accept("DESCRIBE") && !tokens.Accept("DESC")) return null;
         tokens.Accept("TABLE");
         var name = tokens.AtName || tokens.Peek().StartsWith('\'') ? tokens.Name("a table") : "";
-        var table = query.Tables.FirstOrDefault(open => NameScope.Same(open.Schema.Name, name));
+        var table = query.Tables.FirstOrDefault(open => SqlNames.Same(open.Schema.Name, name));
         if (tokens.AtEnd && table?.Dataset.NetCdf is { } files) return NetCdfLowering.Describe(files.Collection);
         if (tokens.AtEnd && table?.View?.Stream is { } part)
             return $"DESCRIBE {SqlText.EmptySelect(part.Columns)}";

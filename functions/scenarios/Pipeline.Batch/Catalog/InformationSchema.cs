@@ -33,7 +33,7 @@ internal static class InformationSchema
     };
 
     /// <summary>Whether a dataset's name is in the schema.</summary>
-    public static bool Contains(string dataset) => NameScope.Same(SchemaNames.PrefixOf(dataset) ?? "", SchemaNames.Information);
+    public static bool Contains(string dataset) => SqlNames.Same(SchemaNames.PrefixOf(dataset) ?? "", SchemaNames.Information);
 
     /// <summary>Whether it is that of one of the views.</summary>
     public static bool Has(string dataset) => Contains(dataset) && s_views.ContainsKey(SchemaNames.WithoutPrefix(dataset));

@@ -56,7 +56,7 @@ internal sealed class RowQuarantine(DatasetCatalog datasets, TableCommitter tabl
     {
         if (tables.Staging is not null) throw Impossible("it is written in a transaction");
         if (await datasets.Relations.HasPseudonymsAsync(_dataset, ct)) throw Impossible("it has pseudonymised columns");
-        if (Columns.Any(column => NameScope.Same(column.Name, s_reason.Name))) throw Impossible($"it has a column '{s_reason.Name}'");
+        if (Columns.Any(column => SqlNames.Same(column.Name, s_reason.Name))) throw Impossible($"it has a column '{s_reason.Name}'");
         if (await datasets.ExistsAsync(_quarantine, ct)) EnsureIsOwn(await tables.FindLogAsync(_quarantine, ct));
     }
 

@@ -41,5 +41,5 @@ internal sealed class ColocatedScan(IReadOnlyList<OpenTable> tables, BatchOption
     private double BytesWithOthers(BatchTask split) => split.Bytes
         + _others.Sum(other => other.Bytes * other.Zones.ShareIn(KeyZones.Of(Split, other.Table.SplitKey, split.Files).Ranges));
 
-    private OpenTable Table(TableRead read) => tables.First(table => NameScope.Same(table.Schema.Name, read.Table));
+    private OpenTable Table(TableRead read) => tables.First(table => SqlNames.Same(table.Schema.Name, read.Table));
 }

@@ -33,5 +33,5 @@ internal sealed class ColocationMeter(IReadOnlyList<OpenTable> tables, IReadOnly
         return copies <= MaxMeanShare * tasks.Count ? new KeyOverlap(copies, other.MaxShareIn(own)) : null;
     }
 
-    private OpenTable Table(string name) => tables.First(table => NameScope.Same(table.Schema.Name, name));
+    private OpenTable Table(string name) => tables.First(table => SqlNames.Same(table.Schema.Name, name));
 }

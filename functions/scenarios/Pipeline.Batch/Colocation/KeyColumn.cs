@@ -8,7 +8,7 @@ namespace Pipeline.Batch;
 internal sealed class KeyColumn(IReadOnlyList<ColumnSchema> columns, IReadOnlyList<string> partitionColumns, string name)
 {
     private readonly ColumnSchema _column = columns.First(column => column.Name == name);
-    private readonly int _partition = partitionColumns.ToList().FindIndex(own => NameScope.Same(own, name));
+    private readonly int _partition = partitionColumns.ToList().FindIndex(own => SqlNames.Same(own, name));
 
     /// <summary>The range of rows whose statistics say nothing.</summary>
     public static ValueRange Unknown { get; } = new(double.MinValue, double.MaxValue);
@@ -21,7 +21,7 @@ internal sealed class KeyColumn(IReadOnlyList<ColumnSchema> columns, IReadOnlyLi
     {
         if (_partition >= 0) return RangeOfPartition(file);
         var (stored, chunk) = footer.Columns.Zip(footer.RowGroups[group].Chunks)
-            .FirstOrDefault(own => NameScope.Same(own.First.Name, _column.StoredName));
+            .FirstOrDefault(own => SqlNames.Same(own.First.Name, _column.StoredName));
         if (stored is null || JoinKey.HashedAs(stored.Type) != JoinKey.HashedAs(_column.Type)) return Unknown;
         return chunk.Statistics.NullCount == footer.RowGroups[group].Rows ? null : Parse(chunk.Statistics.Min, chunk.Statistics.Max);
     }

@@ -20,7 +20,7 @@ internal sealed class CreateTableHandler(CreateStatement create) : RelationHandl
 
     public override string CommandOf(BatchSpec spec) => _create.OrReplace ? "CREATE OR REPLACE TABLE" : "CREATE TABLE";
 
-    public override bool MayLack(string table) => NameScope.Same(_create.Target, table);
+    public override bool MayLack(string table) => SqlNames.Same(_create.Target, table);
 
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {

@@ -59,7 +59,7 @@ internal class DefinitionHandler(CatalogStatement statement) : RelationHandler(s
         return Statement.Renames ? use with { Outputs = [.. use.Outputs, DataUse.Dataset(spec.DatasetOf(Statement.NewName!))] } : use;
     }
 
-    public override bool MayLack(string table) => NameScope.Same(Statement.Target, table) || NameScope.Same(Statement.NewName ?? "", table);
+    public override bool MayLack(string table) => SqlNames.Same(Statement.Target, table) || SqlNames.Same(Statement.NewName ?? "", table);
 
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {

@@ -17,7 +17,7 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
     protected override string Alias => _insert.Alias;
 
     public override bool ReadsRowsOf(string table) =>
-        !NameScope.Same(_insert.Target, table) || SqlTokens.Mentions(_insert.Query.Text, SchemaNames.WithoutPrefix(table));
+        !SqlNames.Same(_insert.Target, table) || SqlTokens.Mentions(_insert.Query.Text, SchemaNames.WithoutPrefix(table));
 
     public override TransactionMode TransactionMode => TransactionMode.Stages;
 
@@ -26,7 +26,7 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
     public override Task<OpenTable>? OpenAsync(
         QueryLowering lowering, BatchSpec spec, string table, DatasetVersion dataset, CancellationToken ct)
     {
-        if (_insert.Load is not { } load || !NameScope.Same(load.Source, table)) return null;
+        if (_insert.Load is not { } load || !SqlNames.Same(load.Source, table)) return null;
         var loader = new FileLoader(lowering.Datasets, lowering.Tables, spec.Output!.Dataset, load) { IsForJob = lowering.IsForJob };
         return loader.OpenAsync(table, dataset, ct);
     }
@@ -47,7 +47,7 @@ internal sealed class InsertHandler(InsertStatement insert) : RowChangeHandler(i
     {
         var added = job.Tables.Where(files => files.Load is { AddsColumns: true })
             .SelectMany(files => files.Schema.Columns)
-            .Where(column => !target.Schema.Columns.Any(own => NameScope.Same(own.Name, column.Name)));
+            .Where(column => !target.Schema.Columns.Any(own => SqlNames.Same(own.Name, column.Name)));
         return Task.FromResult<(RowChangeHandler, List<ColumnSchema>)>((this, [.. added]));
     }
 

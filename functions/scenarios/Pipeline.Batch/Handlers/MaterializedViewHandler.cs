@@ -37,7 +37,7 @@ internal sealed class MaterializedViewHandler(ViewStatement view) : RelationHand
 
     public override DataUse UseOf(BatchSpec spec, DataUse use) => ReadingTarget(spec, use);
 
-    public override bool MayLack(string table) => NameScope.Same(_view.Target, table);
+    public override bool MayLack(string table) => SqlNames.Same(_view.Target, table);
 
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {

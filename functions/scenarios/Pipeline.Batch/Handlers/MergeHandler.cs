@@ -55,7 +55,7 @@ internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merg
         QueryLowering lowering, LoweredQuery job, DatasetSnapshot dataset, StatementTarget target, CancellationToken ct)
     {
         new PseudonymConditions(_merge, target.Pseudonymised, job.Spec.Parameters).Check();
-        var others = job.Tables.Where(other => !NameScope.Same(other.Schema.Name, _merge.Target));
+        var others = job.Tables.Where(other => !SqlNames.Same(other.Schema.Name, _merge.Target));
         var withRowIds = new OpenTable(lowering.Datasets, dataset, target.Schema.Name, MetadataColumns.RowId) { VariantOf = _merge.Target };
         var query = job with { Tables = [.. others, new OpenTable(lowering.Datasets, dataset, _merge.Target), withRowIds] };
         var types = await ValueTypes.BindAsync(_merge, target, sql => lowering.DescribeAsync(query, sql, ct));

@@ -13,7 +13,7 @@ internal sealed class ShowCreateHandler(ShowCreate show) : QueryHandler
 
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {
-        var table = job.Tables.FirstOrDefault(open => NameScope.Same(open.Schema.Name, show.Table))
+        var table = job.Tables.FirstOrDefault(open => SqlNames.Same(open.Schema.Name, show.Table))
             ?? throw new DatasetNotFoundException($"There is no dataset '{show.Table}'.");
         var definition = await DefinitionWriter.WriteAsync(table, lowering.Datasets, ct);
         return WithKnownRows(job, $"SELECT {SqlText.Literal(definition)} AS {ShowCreate.Column}");

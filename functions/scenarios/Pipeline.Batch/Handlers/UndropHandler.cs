@@ -24,7 +24,7 @@ internal sealed class UndropHandler(CatalogStatement statement) : RelationHandle
 
     public override string CommandOf(BatchSpec spec) => IsOfView ? "UNDROP VIEW" : "UNDROP TABLE";
 
-    public override bool MayLack(string table) => NameScope.Same(_statement.Target, table);
+    public override bool MayLack(string table) => SqlNames.Same(_statement.Target, table);
 
     public override async Task<LoweredQuery> PlanAsync(QueryLowering lowering, LoweredQuery job, CancellationToken ct)
     {

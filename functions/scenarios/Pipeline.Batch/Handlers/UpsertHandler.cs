@@ -41,7 +41,7 @@ internal sealed class UpsertHandler(InsertStatement insert, ConflictClause confl
         var keys = TableConstraints.Of(table).Keys;
         if (conflict is { Columns: [], Constraint: null }) return [.. keys.Where(MayConflict).Select(key => key.Columns)];
         var columns = conflict.Columns.ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var named = keys.FirstOrDefault(key => columns.SetEquals(key.Columns) || NameScope.Same(key.Name, conflict.Constraint ?? ""));
+        var named = keys.FirstOrDefault(key => columns.SetEquals(key.Columns) || SqlNames.Same(key.Name, conflict.Constraint ?? ""));
         return named is not null ? [named.Columns] : throw new StorageException(
             $"ON CONFLICT names no PRIMARY KEY or UNIQUE constraint of '{name}'. Add one, or use MERGE INTO.")
         {

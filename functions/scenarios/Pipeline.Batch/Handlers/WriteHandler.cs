@@ -51,7 +51,7 @@ internal abstract class RelationHandler(WriteStatement statement) : WriteHandler
 
     protected override BatchSpec BindTarget(BatchSpec spec, List<SpecFault> faults)
     {
-        var (name, target) = spec.Tables.FirstOrDefault(table => NameScope.Same(table.Key, _statement.Target));
+        var (name, target) = spec.Tables.FirstOrDefault(table => SqlNames.Same(table.Key, _statement.Target));
         if (HasVersion(target))
         {
             faults.Add(new SpecFault(

@@ -11,7 +11,7 @@ internal static class PseudonymGenerations
     {
         var found = plan.Tables.SelectMany(table => Find(
             tables.First(open => open.Schema.Name == table.Name), table.Files,
-            reads.First(read => NameScope.Same(read.Table, table.Name)))).Distinct().ToList();
+            reads.First(read => SqlNames.Same(read.Table, table.Name)))).Distinct().ToList();
         var newest = found.MaxBy(column => column.Generation);
         if (found.FindAll(column => column.Generation < newest!.Generation) is not [var first, ..] outdated) return;
         var names = string.Join(", ", outdated.Select(old => $"{old.Dataset}.{old.Name}").Distinct());

@@ -28,7 +28,7 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
         var splits = new Dictionary<string, IReadOnlyList<BatchTask>>(StringComparer.OrdinalIgnoreCase);
         foreach (var read in reads)
         {
-            var table = tables.First(open => NameScope.Same(open.Schema.Name, read.Table));
+            var table = tables.First(open => SqlNames.Same(open.Schema.Name, read.Table));
             var (needed, tasks) = await table.PackAsync(read, options, TaskPacking.SmallestShare, cancellationToken);
             (sizes[read.Table], splits[read.Table]) = (Measure(table, needed.Columns, tasks), tasks);
         }

@@ -8,7 +8,7 @@ internal sealed class RowGroupPruner(IReadOnlyList<ColumnSchema> columns, IReadO
 {
     // With the names that files have for them.
     private readonly List<ColumnSchema> _filtered = [.. (filter?.StatisticsColumns ?? [])
-        .Select(wanted => columns.FirstOrDefault(own => NameScope.Same(own.Name, wanted.Name)) ?? wanted)];
+        .Select(wanted => columns.FirstOrDefault(own => SqlNames.Same(own.Name, wanted.Name)) ?? wanted)];
 
     /// <summary>The files that neither their partition nor the log rules out.</summary>
     public async Task<List<SnapshotFile>> KeepFilesAsync(IReadOnlyList<SnapshotFile> all, CancellationToken ct)
@@ -50,7 +50,7 @@ internal sealed class RowGroupPruner(IReadOnlyList<ColumnSchema> columns, IReadO
         var found = new Dictionary<string, ColumnStatistics>(StringComparer.OrdinalIgnoreCase);
         foreach (var (stored, chunk) in footer.Columns.Zip(group.Chunks))
         {
-            if (_filtered.Find(own => NameScope.Same(own.StoredName, stored.Name)) is { } column
+            if (_filtered.Find(own => SqlNames.Same(own.StoredName, stored.Name)) is { } column
                 && (column.Type == stored.Type || column.Type != "VARCHAR"))
                 found[column.Name] = new ColumnStatistics(chunk.Statistics.Min, chunk.Statistics.Max, chunk.Statistics.NullCount);
         }

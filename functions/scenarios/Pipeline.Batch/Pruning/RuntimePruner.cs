@@ -88,7 +88,7 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
         var columns = new Dictionary<string, ColumnStatistics>(StringComparer.OrdinalIgnoreCase);
         foreach (var (stored, chunk) in footer.Columns.Zip(footer.RowGroups[group].Chunks))
         {
-            if (filter.StatisticsColumns.FirstOrDefault(c => NameScope.Same(c.StoredName, stored.Name)) is { } column
+            if (filter.StatisticsColumns.FirstOrDefault(c => SqlNames.Same(c.StoredName, stored.Name)) is { } column
                 && JoinKey.HashedAs(column.Type) == JoinKey.HashedAs(stored.Type))
                 columns[column.Name] = new ColumnStatistics(chunk.Statistics.Min, chunk.Statistics.Max, null);
         }

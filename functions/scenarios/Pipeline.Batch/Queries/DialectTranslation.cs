@@ -77,7 +77,7 @@ internal sealed partial class DialectTranslation(
     {
         var tokens = Tokens(query);
         return Tokens(statement).TakeLast(tokens.Count + 1).ToList() is [var before, .. var last]
-            && NameScope.Same(before, "AS") && last.SequenceEqual(tokens);
+            && SqlNames.Same(before, "AS") && last.SequenceEqual(tokens);
 
         static List<string> Tokens(string sql) => SqlTokens.Spans(sql).ConvertAll(token => sql[token.Start..token.End]);
     }

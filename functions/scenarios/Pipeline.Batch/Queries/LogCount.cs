@@ -24,7 +24,7 @@ internal static class LogCount
         var tokens = new SqlTokens(sql);
         if (!tokens.Accept("SELECT COUNT ( * )") && !tokens.Accept("SELECT COUNT_STAR ( )")) return null;
         var alias = tokens.At("FROM") ? "count_star()" : ReadAlias(tokens);
-        if (!tokens.Accept("FROM") || !tokens.AtName || !NameScope.Same(tokens.Name(""), table)) return null;
+        if (!tokens.Accept("FROM") || !tokens.AtName || !SqlNames.Same(tokens.Name(""), table)) return null;
         ReadAlias(tokens);
         return tokens.AtEnd ? alias : null;
     }

@@ -83,7 +83,7 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
 
         await resolver.ResolveAsync(job, tables, read, ct);
         // A view that is only dropped or replaced may have lost its sources.
-        var inputs = tables.Where(table => !NameScope.Same(table.Key, job.Statement?.Target ?? "")
+        var inputs = tables.Where(table => !SqlNames.Same(table.Key, job.Statement?.Target ?? "")
             || read.Contains(table.Key, StringComparer.OrdinalIgnoreCase));
         var open = new Queue<string>(inputs.Select(table => JobNode.DatasetOf(table.Value)).OfType<string>());
         while (open.TryDequeue(out var dataset))

@@ -140,7 +140,7 @@ public sealed record BatchSpec(
     }
 
     /// <summary>The dataset behind a table: the one that <see cref="Tables"/> maps it to, or else the one of its name.</summary>
-    internal string DatasetOf(string table) => Tables.FirstOrDefault(own => NameScope.Same(own.Key, table)).Value?.Name ?? table;
+    internal string DatasetOf(string table) => Tables.FirstOrDefault(own => SqlNames.Same(own.Key, table)).Value?.Name ?? table;
 
     private static BatchSpec WithStatement(BatchSpec spec, IReadOnlyList<KeyValuePair<string, JsonElement>> values, List<SpecFault> faults)
     {

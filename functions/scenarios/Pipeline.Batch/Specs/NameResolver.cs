@@ -78,7 +78,7 @@ internal sealed class NameResolver(DatasetCatalog datasets)
         var statement = references.Statement;
         if (statement is SchemaStatement { Operation: SchemaStatement.Drop } drop)
         {
-            var schema = NameScope.Same(drop.Schema, SchemaNames.Temporary) ? TemporaryOf(session) : drop.Schema;
+            var schema = SqlNames.Same(drop.Schema, SchemaNames.Temporary) ? TemporaryOf(session) : drop.Schema;
             Empty(schema);
             return schema == drop.Schema ? sql : (drop with { Schema = schema }).ToSql();
         }
@@ -132,11 +132,11 @@ internal sealed class NameResolver(DatasetCatalog datasets)
     private static string SchemaOf(IReadOnlyList<string> parts, SqlSession session)
     {
         var database = session.Database ?? SchemaNames.Database;
-        if (parts.Count > 3 || (parts.Count == 3 && !NameScope.Same(parts[0], database)))
+        if (parts.Count > 3 || (parts.Count == 3 && !SqlNames.Same(parts[0], database)))
             throw Error(ErrorCodes.NotSupported, $"'{parts[0]}' is another database. A name of three parts starts with {database}.");
-        if (NameScope.Same(parts[^2], SystemSchema))
+        if (SqlNames.Same(parts[^2], SystemSchema))
             throw Error(ErrorCodes.NotSupported, $"{SystemSchema} is not supported here. Query {SchemaNames.Information} instead.");
-        return NameScope.Same(parts[^2], SchemaNames.Temporary) ? TemporaryOf(session) : parts[^2];
+        return SqlNames.Same(parts[^2], SchemaNames.Temporary) ? TemporaryOf(session) : parts[^2];
     }
 
     private static string TemporaryOf(SqlSession session) => session.TemporarySchema ?? throw Error(ErrorCodes.NotSupported,
@@ -182,7 +182,7 @@ internal sealed class NameResolver(DatasetCatalog datasets)
     private void Empty(string schema)
     {
         _emptied.Add(schema);
-        foreach (var dataset in _exists.Keys.Where(name => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", schema)).ToList())
+        foreach (var dataset in _exists.Keys.Where(name => SqlNames.Same(SchemaNames.PrefixOf(name) ?? "", schema)).ToList())
             _exists[dataset] = false;
     }
 

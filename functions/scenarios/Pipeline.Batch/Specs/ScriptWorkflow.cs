@@ -86,7 +86,7 @@ internal static class ScriptWorkflow
         var placeholders = fields.SelectMany(field => StepTemplate.PlaceholdersOf(field.Value?.ToJsonString() ?? ""));
         foreach (var name in StepTemplate.ParametersOf(script.Script!).Concat(placeholders))
         {
-            if (!own.Any(parameter => NameScope.Same(parameter.Key, name))) own[name] = $"${{{name}}}";
+            if (!own.Any(parameter => SqlNames.Same(parameter.Key, name))) own[name] = $"${{{name}}}";
         }
     }
 }

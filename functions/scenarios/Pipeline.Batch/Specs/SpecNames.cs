@@ -86,7 +86,7 @@ internal static class SpecNames
     }
 
     private static bool IsMapped(JobNode job, string name) => (job.Json["tables"] as JsonObject ?? [])
-        .Any(table => NameScope.Same(table.Key, name) && JobNode.TextOf(table.Value) != table.Key);
+        .Any(table => SqlNames.Same(table.Key, name) && JobNode.TextOf(table.Value) != table.Key);
 
     private static SqlSession TakeSession(JsonObject job)
     {

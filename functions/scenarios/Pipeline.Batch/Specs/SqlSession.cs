@@ -26,7 +26,7 @@ internal sealed record SqlSession(IReadOnlyList<string>? SearchPath = null, stri
 
     /// <summary>Whether a statement creates or drops something temporary, and so needs an id.</summary>
     public static bool NeedsId(WriteStatement? statement) => statement is not null && (statement.IsTemporary
-        || NameScope.Same((statement as SchemaStatement)?.Schema ?? SchemaNames.PrefixOf(statement.Target) ?? "", SchemaNames.Temporary));
+        || SqlNames.Same((statement as SchemaStatement)?.Schema ?? SchemaNames.PrefixOf(statement.Target) ?? "", SchemaNames.Temporary));
 
     /// <summary>Sets the fields of a spec.</summary>
     public void WriteTo(JsonObject spec)

@@ -82,6 +82,6 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
 
     // 'tables' may map the name of a table that the statement creates.
     private static bool IsOnlyWritten(BatchSpec spec, string table) =>
-        spec.Statement is ViewStatement or CatalogStatement or CreateStatement && NameScope.Same(spec.Statement.Target, table)
+        spec.Statement is ViewStatement or CatalogStatement or CreateStatement && SqlNames.Same(spec.Statement.Target, table)
         && !SqlTokens.Mentions(ChangeQuery.Outline(spec.Statement), table);
 }

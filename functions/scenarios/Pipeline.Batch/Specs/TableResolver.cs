@@ -22,7 +22,7 @@ internal sealed class TableResolver(DatasetNames names, IReadOnlyList<JobNode> j
     /// <summary>The dataset that a name stands for; the name itself if there is none.</summary>
     /// <exception cref="SpecException">It is ambiguous.</exception>
     public async Task<string> ResolveAsync(string name, CancellationToken ct) =>
-        await StoredAsync(name, ct) ?? _created.Find(created => NameScope.Same(created, name)) ?? name;
+        await StoredAsync(name, ct) ?? _created.Find(created => SqlNames.Same(created, name)) ?? name;
 
     /// <summary>Gives the datasets in a job's <c>tables</c> their stored names, and adds its target if that has another case.</summary>
     /// <param name="job">The job.</param>
@@ -35,7 +35,7 @@ internal sealed class TableResolver(DatasetNames names, IReadOnlyList<JobNode> j
         var target = job.Statement?.Target;
         foreach (var spellings in read.Append(target).OfType<string>().GroupBy(name => name, StringComparer.OrdinalIgnoreCase))
         {
-            var (key, mapped) = tables.FirstOrDefault(table => NameScope.Same(table.Key, spellings.Key));
+            var (key, mapped) = tables.FirstOrDefault(table => SqlNames.Same(table.Key, spellings.Key));
             if (key is null) await EnsureOneDatasetAsync(spellings, ct);
             else if (JobNode.DatasetOf(mapped) == key) await EnsureOneDatasetAsync(spellings.Prepend(key), ct);
         }
@@ -48,7 +48,7 @@ internal sealed class TableResolver(DatasetNames names, IReadOnlyList<JobNode> j
             else tables[key] = dataset;
         }
 
-        if (target is null || tables.Any(table => NameScope.Same(table.Key, target))) return;
+        if (target is null || tables.Any(table => SqlNames.Same(table.Key, target))) return;
         if (await ResolveAsync(target, ct) is var stored && stored != target) tables[target] = stored;
     }
 

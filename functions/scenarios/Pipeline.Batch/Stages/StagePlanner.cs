@@ -155,5 +155,5 @@ internal sealed class StagePlanner(
 
     private string Title(string kind) => $"{kind} {_stages.Count + 1}";
 
-    private OpenTable Table(TableRead read) => tables.First(table => NameScope.Same(table.Schema.Name, read.Table));
+    private OpenTable Table(TableRead read) => tables.First(table => SqlNames.Same(table.Schema.Name, read.Table));
 }

@@ -20,7 +20,7 @@ internal sealed record BatchExport(ConnectedName File, ResultFormat Format)
     public static BatchSpec Apply(BatchSpec spec, CopyStatement copy, IReadOnlyList<KeyValuePair<string, JsonElement>> parameters)
     {
         var target = copy.Parameter is not { } name ? copy.Target
-            : parameters.FirstOrDefault(p => NameScope.Same(p.Key, name)).Value is { ValueKind: JsonValueKind.String } value
+            : parameters.FirstOrDefault(p => SqlNames.Same(p.Key, name)).Value is { ValueKind: JsonValueKind.String } value
                 ? value.GetString()! : throw SqlParameters.WithoutValue(name);
         var file = ConnectedName.Parse(target) is { Table: not ['/', ..] } connected ? connected
             : throw Invalid("COPY writes only through a connection, as in TO 'lake:exports/sales.csv'. For a local file, use --save.");

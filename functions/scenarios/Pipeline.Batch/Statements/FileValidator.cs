@@ -97,7 +97,7 @@ internal sealed class FileValidator(DatasetCatalog datasets, LoadSchema schema, 
         var columns = target.Columns.ToTable("t", []).Columns.UnionBy(file.Columns, own => own.Name, StringComparer.OrdinalIgnoreCase);
         return $"SELECT {string.Join(", ", columns.Select(column => $"{ValueOf(column)} AS {SqlText.Name(column.Name)}"))} FROM t";
 
-        string ValueOf(ColumnSchema column) => file.Columns.FirstOrDefault(own => NameScope.Same(own.Name, column.Name)) is { } given
+        string ValueOf(ColumnSchema column) => file.Columns.FirstOrDefault(own => SqlNames.Same(own.Name, column.Name)) is { } given
             ? LosslessCast.Of(SqlText.Name(given.Name), given.Type, column)
             : defaults.GetValueOrDefault(column.Name, $"CAST(NULL AS {column.Type})");
     }

@@ -27,7 +27,7 @@ internal sealed record IncrementalRead(
     {
         if (IsWholeTable) return null;
         var columns = Source.PartitionColumns.ToList();
-        var positions = partitionBy.Select(name => columns.FindIndex(own => NameScope.Same(own, name))).ToList();
+        var positions = partitionBy.Select(name => columns.FindIndex(own => SqlNames.Same(own, name))).ToList();
         return positions.Contains(-1) ? [] : Rows.Files.Select(Key).Except(OldFiles.Select(Key));
 
         string Key(SnapshotFile file) => KeyOf(positions.Select(position => file.Partition[position]));

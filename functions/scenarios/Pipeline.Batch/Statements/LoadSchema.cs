@@ -62,7 +62,7 @@ internal sealed class LoadSchema(DatasetCatalog datasets, string source, FileLis
         if (MissingColumns(rows) is { Count: > 0 } missing) yield return LoadTarget.MissingColumns(missing);
     }
 
-    private static bool Has(SnapshotFile file, string column) => file.Footer!.Columns.Any(own => NameScope.Same(own.Name, column));
+    private static bool Has(SnapshotFile file, string column) => file.Footer!.Columns.Any(own => SqlNames.Same(own.Name, column));
 
     private static bool IsMissing(string column, DatasetSnapshot rows) =>
         !rows.PartitionColumns.Contains(column, StringComparer.OrdinalIgnoreCase) && rows.Files.Any(file => !Has(file, column));
@@ -75,6 +75,6 @@ internal sealed class LoadSchema(DatasetCatalog datasets, string source, FileLis
 
     // A default passes through the type of the other files' column, and an INTEGER would round 0.5.
     private DatasetColumn WithRoomForDefault(DatasetColumn column, DatasetSnapshot rows) =>
-        target.Columns.FirstOrDefault(own => NameScope.Same(own.Name, column.Name)) is { Default: not null, Type: var type }
+        target.Columns.FirstOrDefault(own => SqlNames.Same(own.Name, column.Name)) is { Default: not null, Type: var type }
         && IsMissing(column.Name, rows) ? column with { Type = CommonType.Of(column.Type, type) ?? "VARCHAR" } : column;
 }

@@ -42,7 +42,7 @@ internal static class NetCdfLowering
 
         return await editor.ToSqlAsync(ct);
 
-        OpenTable? Find(string name) => open.Find(table => NameScope.Same(table.Schema.Name, name));
+        OpenTable? Find(string name) => open.Find(table => SqlNames.Same(table.Schema.Name, name));
     }
 
     /// <summary>The query for DESCRIBE: the columns of <c>SELECT *</c>, and then those that a query must name.</summary>

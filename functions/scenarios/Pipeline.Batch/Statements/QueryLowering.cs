@@ -163,7 +163,7 @@ internal sealed class QueryLowering(
 
     private async Task<OpenTable> OpenAsync(TableVariant variant, IReadOnlyList<OpenTable> open, CancellationToken ct)
     {
-        var table = open.FirstOrDefault(table => NameScope.Same(table.Schema.Name, variant.Table)) ?? throw new SqlException(
+        var table = open.FirstOrDefault(table => SqlNames.Same(table.Schema.Name, variant.Table)) ?? throw new SqlException(
             SqlErrorKind.Binding, $"There is no table {variant.Table}.{NearestName.Hint(variant.Table, open.Select(t => t.Schema.Name))}");
         var version = new DatasetVersion(table.Dataset.Name, variant.Version, variant.AsOf);
         var dataset = version.IsPast ? await datasets.FindAsync(version, ct) : table.Dataset;

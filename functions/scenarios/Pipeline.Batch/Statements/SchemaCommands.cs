@@ -70,7 +70,7 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
     public async Task<List<Relation>> ListMembersAsync(string schema, CancellationToken ct)
     {
         var names = await datasets.Relations.ListNamesAsync(SchemaNames.IsTemporary(schema) ? $"{schema}." : "", ct);
-        return await datasets.Relations.ListAsync(names.FindAll(name => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", schema)), ct);
+        return await datasets.Relations.ListAsync(names.FindAll(name => SqlNames.Same(SchemaNames.PrefixOf(name) ?? "", schema)), ct);
     }
 
     // The schema's name as it is stored; null if there is nothing to do.
@@ -82,7 +82,7 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
             throw Error(ErrorCodes.Syntax,
                 $"A schema is named as a dataset is, in up to {SchemaFiles.MaxNameLength} characters and no dot.");
         if (drops && SchemaNames.IsTemporary(name)) return name;
-        if (name.StartsWith("pg_", StringComparison.OrdinalIgnoreCase) || NameScope.Same(name, SchemaNames.Information))
+        if (name.StartsWith("pg_", StringComparison.OrdinalIgnoreCase) || SqlNames.Same(name, SchemaNames.Information))
             throw Error(ErrorCodes.NotSupported, $"The name '{name}' is reserved for the system's schemas. Choose another.");
         if (drops && SchemaNames.IsPublic(name))
             throw Error(ErrorCodes.NotSupported, "The schema 'public' cannot be dropped. Drop its tables instead.");

@@ -74,7 +74,7 @@ internal sealed record PartialRefresh(
     private static KeyStatistics StatisticsOf(DatasetSnapshot dataset, KeySource source)
     {
         var column = dataset.Table("t").Columns.First(own => own.Name == source.Column);
-        var partition = dataset.PartitionColumns.ToList().FindIndex(name => NameScope.Same(name, column.Name));
+        var partition = dataset.PartitionColumns.ToList().FindIndex(name => SqlNames.Same(name, column.Name));
         return new KeyStatistics(source, column.Type, [.. dataset.Files.Select(file =>
             partition < 0 ? DeltaStatistics.Read(file.Statistics, [column]) ?? Of(new(null, null, null))
             : Of(file.Partition[partition] switch

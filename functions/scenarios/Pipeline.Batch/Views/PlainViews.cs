@@ -24,7 +24,7 @@ internal static class PlainViews
         var inlined = sql == query.Spec.Query ? query : query with { Spec = query.Spec with { Query = sql }, Explain = e => e.Reason };
         return (inlined with { Tables = [.. used[false]] }, [.. used[true]]);
 
-        OpenTable? Find(string name) => query.Tables.FirstOrDefault(table => NameScope.Same(table.Schema.Name, name));
+        OpenTable? Find(string name) => query.Tables.FirstOrDefault(table => SqlNames.Same(table.Schema.Name, name));
     }
 
     /// <summary>The definition of a view, whose query has been bound.</summary>

@@ -10,7 +10,7 @@ namespace Pipeline.Grid.Auditing;
 internal sealed class TableFlags(DatasetCatalog catalog, ColumnMatches rows, TableCommitter tables, ILogger<TableFlags> logger)
 {
     public static bool NamesHosts(DeltaSnapshot table) =>
-        table.HasSchema && table.Columns.Any(column => NameScope.Same(column.Name, Provenance.HostsColumn));
+        table.HasSchema && table.Columns.Any(column => SqlNames.Same(column.Name, Provenance.HostsColumn));
 
     public async Task<bool> IsFlaggedAsync(string table, CancellationToken ct)
     {

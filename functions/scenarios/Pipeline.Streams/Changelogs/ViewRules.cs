@@ -31,7 +31,7 @@ internal static class ViewRules
         {
             if (!spec.Sources.All(source => source.Rules.HasViewWatermark) || (views > 1 && spec.Rules.HasEarlierSemantics))
                 faults.Add(new("/eventTime", "If a view has an event time, all inputs must be views with one."));
-            else if (query is { IsTotal: true, HasHistory: false } || !NameScope.Same(query.TimeColumn, spec.EventTime!))
+            else if (query is { IsTotal: true, HasHistory: false } || !SqlNames.Same(query.TimeColumn, spec.EventTime!))
                 faults.Add(new("/eventTime", "Running totals do not follow the watermark of a view. Remove it."));
         }
         else if (query is { HasHistory: true } or { IsWindowed: true, IsTotal: false })

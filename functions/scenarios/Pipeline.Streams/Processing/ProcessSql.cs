@@ -55,7 +55,7 @@ internal sealed class ProcessSql(ProcessPlan plan, ProcessFunction function)
 
     private string ValueOf(ColumnSchema input)
     {
-        var (position, given) = plan.Input.Index().First(column => NameScope.Same(column.Item.Name, input.Name));
+        var (position, given) = plan.Input.Index().First(column => SqlNames.Same(column.Item.Name, input.Name));
         return LosslessCast.Of(SplitNames.Column(position), given.Type, input);
     }
 }

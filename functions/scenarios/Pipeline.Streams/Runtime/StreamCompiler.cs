@@ -194,7 +194,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
                 faults.Add(new SpecFault($"{(index == 0 ? "" : $"/join/{spec.Joins[index - 1].Name.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal)}")}/eventTime", e.Message));
             }
         }
-        var function = functions.LastOrDefault(one => NameScope.Same(one.Name, spec.Rules.Process?.Function ?? ""));
+        var function = functions.LastOrDefault(one => SqlNames.Same(one.Name, spec.Rules.Process?.Function ?? ""));
         if (spec.Rules.Process is { } call && function is null)
         {
             faults.Add(new SpecFault("/process/function", $"The app has no process function '{call.Function}'."

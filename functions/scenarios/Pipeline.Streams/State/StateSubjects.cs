@@ -54,7 +54,7 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams, Ch
     // Searching a day of segments would take too long. A reader that still needs them begins again with a snapshot.
     private async Task ClearChangelogAsync(ActiveStream stream, DataSubject subject, CancellationToken cancellationToken)
     {
-        var hasColumn = subject.Keys.Any(key => stream.Compiled.Result.Any(column => NameScope.Same(column.Name, key.Column)));
+        var hasColumn = subject.Keys.Any(key => stream.Compiled.Result.Any(column => SqlNames.Same(column.Name, key.Column)));
         if (stream.Compiled.View is null || !hasColumn) return;
         var inCheckpoints = new HashSet<string>(StringComparer.Ordinal);
         foreach (var place in await states.PlacesAsync(stream.Name, stream.Definition.Generation, cancellationToken))

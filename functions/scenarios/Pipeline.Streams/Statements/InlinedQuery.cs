@@ -37,7 +37,7 @@ internal sealed record InlinedQuery(string Query, IReadOnlyDictionary<string, st
         string Rewrite(ViewDefinition reader)
         {
             var references = StreamQueryText.References(reader.Query);
-            var read = references.All.Select(table => reader.Tables.First(own => NameScope.Same(own.Key, table.Name.Dataset)).Value);
+            var read = references.All.Select(table => reader.Tables.First(own => SqlNames.Same(own.Key, table.Name.Dataset)).Value);
             return references.Rewrite(
                 [.. read.Select(dataset => Follows(reader, parts.GetValueOrDefault(dataset)) ? CteOf(dataset) : tables[dataset])]);
         }
@@ -51,7 +51,7 @@ internal sealed record InlinedQuery(string Query, IReadOnlyDictionary<string, st
 
     // In a query that does not read the dataset, its name may be that of a CTE.
     private static string TableOf(string dataset, List<ViewDefinition> definitions) =>
-        definitions.Exists(one => SqlTokens.Mentions(one.Query, dataset) && !one.Tables.Keys.Any(table => NameScope.Same(table, dataset)))
+        definitions.Exists(one => SqlTokens.Mentions(one.Query, dataset) && !one.Tables.Keys.Any(table => SqlNames.Same(table, dataset)))
             ? $"{dataset} (inlined)" : dataset;
 
     private static string Prepend(string ctes, string query)

@@ -51,7 +51,7 @@ internal sealed class SourceColumns(string query, bool hasUnnamed, bool expandsS
         JsonNode?[] lists = [source["partitionKey"], source["primaryKey"], source["pseudonyms"], source["deduplicate"]?["by"]];
         var time = JobNode.TextOf(source["eventTime"] is JsonObject section ? section["column"] : source["eventTime"]) ?? "";
         return SqlTokens.Mentions(time, column) || lists.OfType<JsonArray>().SelectMany(list => list).Select(JobNode.TextOf).Append(time)
-            .Any(name => NameScope.Same(name ?? "", column));
+            .Any(name => SqlNames.Same(name ?? "", column));
     }
 
     private void NarrowSource(JsonObject source, JsonObject? stored)

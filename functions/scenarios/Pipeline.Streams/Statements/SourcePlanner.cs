@@ -94,7 +94,7 @@ internal sealed class SourcePlanner(StreamCompiler compiler, SourceSetup setup, 
         var eventTime = JobNode.TextOf(options["eventTime"]) ?? "";
         var nested = shape.Format.IsCsv ? [] : NestedTypes.Infer(sample);
         options["columns"] = new JsonObject(shape.Columns.Select(column => KeyValuePair.Create(column.Name,
-            (JsonNode?)(NameScope.Same(column.Name, eventTime) ? "TIMESTAMP" : nested.GetValueOrDefault(column.Name, column.Type)))));
+            (JsonNode?)(SqlNames.Same(column.Name, eventTime) ? "TIMESTAMP" : nested.GetValueOrDefault(column.Name, column.Type)))));
         return sample.Count;
     }
 

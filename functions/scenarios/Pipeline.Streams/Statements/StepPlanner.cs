@@ -50,7 +50,7 @@ internal sealed class StepPlanner(ViewInputPlanner views, PartStore store)
     {
         Query = query,
         Tables = StreamQueryText.Tables(query)
-            .ToDictionary(table => table, table => whole.Tables.FirstOrDefault(own => NameScope.Same(own.Key, table)).Value ?? table),
+            .ToDictionary(table => table, table => whole.Tables.FirstOrDefault(own => SqlNames.Same(own.Key, table)).Value ?? table),
     };
 
     // Null for invalid SQL, which the compiler reports.

@@ -59,7 +59,7 @@ internal static partial class ConfidentialErrors
         try
         {
             return exception is not StorageException { IsTransient: true }
-                && await JobDataAccess.IsPrivateAsync(store, jobId, CancellationToken.None);
+                && await PrivateMarker.ExistsAsync(store, jobId, CancellationToken.None);
         }
         catch (StorageException e) when (e.Code == ErrorCodes.Forbidden)
         {
@@ -74,7 +74,7 @@ internal static partial class ConfidentialErrors
         if (job.Error is not { Message: Message or PrivateMessage } error)
             return job;
         var isOfOther = Caller.Current is { } caller && !caller.Has(Role.Operator) && caller.Name != job.Owner;
-        if (isOfOther && await JobDataAccess.IsPrivateAsync(store, job.Id, cancellationToken))
+        if (isOfOther && await PrivateMarker.ExistsAsync(store, job.Id, cancellationToken))
             return job;
         try
         {

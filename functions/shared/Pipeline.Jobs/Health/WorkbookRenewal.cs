@@ -16,7 +16,7 @@ internal sealed class WorkbookRenewal(JobService jobs, DatasetCatalog datasets, 
         if (subscription.LeavesBy.Count == 0) return false;
         var steps = JobNode.AllIn(JsonObject.Create(SpecJson.Parse(subscription.Json))!).ToList();
         var hasWorkbook = subscription.LeavesBy.Any(file => file.EndsWith(".xlsx", StringComparison.OrdinalIgnoreCase))
-            || steps.Exists(step => NameScope.Same(step.Export?.Options.Format ?? "", "xlsx"));
+            || steps.Exists(step => SqlNames.Same(step.Export?.Options.Format ?? "", "xlsx"));
         return hasWorkbook && steps.TrueForAll(step => step.Export is not null || step.IsRefresh);
     }
 

@@ -26,7 +26,7 @@ internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnly
     private readonly ExportOptions _options = layout.Options;
 
     private readonly List<SpreadsheetCells> _columns =
-        [.. columns.Where(column => !NameScope.Same(column.Name, layout.Options.SheetBy ?? "")).Select(one => new SpreadsheetCells(one))];
+        [.. columns.Where(column => !SqlNames.Same(column.Name, layout.Options.SheetBy ?? "")).Select(one => new SpreadsheetCells(one))];
 
     private string OnlySheet => _options.Sheet ?? "Result";
 
@@ -70,7 +70,7 @@ internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnly
         if (layout.Sources is { } sources && sources.Versions.Count + sources.Gaps.Count > 0)
         {
             var name = Enumerable.Range(1, MaxSheets + 1).Select(n => n == 1 ? SourceSheet.Name : $"{SourceSheet.Name} {n}")
-                .First(free => !sheets.Exists(sheet => NameScope.Same(sheet.Name, free)));
+                .First(free => !sheets.Exists(sheet => SqlNames.Same(sheet.Name, free)));
             await new SourceSheet(workbook).WriteAsync(name, sources, ct);
             widths.Add(SourceSheet.Width);
         }
@@ -83,7 +83,7 @@ internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnly
         workbook.AddStyle(new Style { Font = { Bold = true }, Alignment = { Horizontal = alignment } });
 
     private static T? OptionOf<T>(IEnumerable<KeyValuePair<string, T>> options, SpreadsheetCells column) =>
-        options.LastOrDefault(option => NameScope.Same(option.Key, column.Name)).Value;
+        options.LastOrDefault(option => SqlNames.Same(option.Key, column.Name)).Value;
 
     // The sheets in the order of their first rows.
     private async Task<List<Sheet>> MeasureAsync(CancellationToken ct)
@@ -111,7 +111,7 @@ internal sealed class Spreadsheet(DuckDbSession session, string table, IReadOnly
         if (sheets.Count == MaxSheets) throw new ConflictException($"SHEET_BY makes at most {MaxSheets} sheets. Choose another column.");
         var isValid = !string.IsNullOrWhiteSpace(name) && name is { Length: <= MaxSheetName } and not (['\'', ..] or [.., '\''])
             && !name.Any(c => char.IsControl(c) || @"\/?*[]:".Contains(c));
-        if (!isValid || known is not null || NameScope.Same(name, WarningSheet) || NameScope.Same(name, "History"))
+        if (!isValid || known is not null || SqlNames.Same(name, WarningSheet) || SqlNames.Same(name, "History"))
         {
             throw new ConflictException($"'{SpecValue.Shorten(name)}' cannot name a sheet. A name has 1 to {MaxSheetName} characters "
                 + $@"without \ / ? * [ ] :, is not {WarningSheet} or History, and differs from the others by more than its case.");

@@ -94,7 +94,7 @@ internal sealed class JobNode
             var parents = (Json["checks"] as JsonArray ?? []).Select(TextOf).OfType<string>()
                 .Concat((Statement as ViewStatement)?.Checks ?? [])
                 .Select(check => DataCheck.Parse(check).Parent);
-            return [.. names.Union(parents.OfType<string>().Where(parent => !NameScope.Same(DatasetOf(parent), output ?? "")))];
+            return [.. names.Union(parents.OfType<string>().Where(parent => !SqlNames.Same(DatasetOf(parent), output ?? "")))];
         }
         catch (SqlException)
         {
@@ -103,5 +103,5 @@ internal sealed class JobNode
     }
 
     private KeyValuePair<string, JsonNode?> Entry(string table) =>
-        (Json["tables"] as JsonObject ?? []).FirstOrDefault(own => NameScope.Same(own.Key, table));
+        (Json["tables"] as JsonObject ?? []).FirstOrDefault(own => SqlNames.Same(own.Key, table));
 }

@@ -14,19 +14,12 @@ internal sealed class JobDataAccess(JobService jobs, IObjectStore store)
 
     private const string Batch = "batch";
 
-    /// <summary>The file that marks a job as private, even after its table is renamed or dropped. It holds the owner's name.</summary>
-    public static string MarkerOf(string jobId) => $"{jobId}/private";
-
-    /// <summary>Whether a job has been marked.</summary>
-    public static async Task<bool> IsPrivateAsync(IObjectStore store, string jobId, CancellationToken ct) =>
-        await store.FindAsync(JobFiles.Container, MarkerOf(jobId), ct) is not null;
-
     /// <summary>Marks a job that is being admitted, if it is private.</summary>
     public async Task MarkAsync(string jobId, JobSpec spec, CancellationToken ct)
     {
         if (!await WritesPseudonymsAsync(spec, ct)) return;
         using var owner = new MemoryStream(Encoding.UTF8.GetBytes(Caller.Current?.Name ?? ""));
-        await store.WriteAsync(JobFiles.Container, MarkerOf(jobId), owner, WriteCondition.None, ct);
+        await store.WriteAsync(JobFiles.Container, PrivateMarker.PathOf(jobId), owner, WriteCondition.None, ct);
     }
 
     /// <summary>Checks that the caller may read a job's spec, or become the owner of a copy by restarting it.</summary>
@@ -67,7 +60,7 @@ internal sealed class JobDataAccess(JobService jobs, IObjectStore store)
 
     private async Task EnsureNotPrivateAsync(string jobId, JobSpec spec, Caller caller, CancellationToken ct)
     {
-        var marker = await store.TryReadAllAsync(JobFiles.Container, MarkerOf(jobId), ct);
+        var marker = await store.TryReadAllAsync(JobFiles.Container, PrivateMarker.PathOf(jobId), ct);
         // The table may have been pseudonymised after the job was admitted.
         if (marker is null && !await WritesPseudonymsAsync(spec, ct)) return;
         var owner = marker is null ? (await JobOwnerFile.FindAsync(store, jobId, ct))?.Owner?.Name : Encoding.UTF8.GetString(marker);

@@ -173,7 +173,7 @@ internal sealed class WorkflowJobKind(
         {
             return IsModel(subject) ? await store.ListAsync("models", $"{name}/", cancellationToken).AnyAsync(cancellationToken)
                 : subject != DataUse.Dataset(name) || ConnectedName.Is(name)
-                    || NameScope.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)
+                    || SqlNames.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)
                     || await datasets.Log.FindAsync(name, cancellationToken) is not null
                     || (await datasets.ReadAsync(name, null, cancellationToken)).Count > 0
                     || await ViewFiles.FindAsync(store, name, cancellationToken) is not null;

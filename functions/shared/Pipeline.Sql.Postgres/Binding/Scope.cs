@@ -65,7 +65,7 @@ internal sealed class Scope(Scope? outer, Source source)
     /// <summary>The columns of a name. Files have names with capitals, so another case will do if there is no exact match.</summary>
     public static List<Column> Named(IEnumerable<Column> columns, string name)
     {
-        var found = columns.Where(column => NameScope.Same(column.Name, name)).ToList();
+        var found = columns.Where(column => SqlNames.Same(column.Name, name)).ToList();
         return found.Exists(column => column.Name == name) ? found.FindAll(column => column.Name == name) : found;
     }
 
@@ -81,7 +81,7 @@ internal sealed class Scope(Scope? outer, Source source)
     public BoundQuery? FindCte(string name) => Search(scope => scope._ctes.GetValueOrDefault(name));
 
     public Relation? FindRelation(string alias) =>
-        Search(scope => scope.Source.Relations.FirstOrDefault(relation => NameScope.Same(relation.Alias, alias)));
+        Search(scope => scope.Source.Relations.FirstOrDefault(relation => SqlNames.Same(relation.Alias, alias)));
 
     public Column? FindColumn(string name)
     {

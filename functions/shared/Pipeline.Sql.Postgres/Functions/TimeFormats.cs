@@ -50,7 +50,7 @@ internal static partial class TimeFormats
         var local = time.Kind == Kind.TimestampTz ? call.Casts.To(time, SqlType.Timestamp) : time;
         if (NumberOf(name, local) is var (number, width))
         {
-            var keepsZeros = !NameScope.Same(piece.Groups["prefix"].Value, "FM") || name is "MS" or "US" or ['F', 'F', _];
+            var keepsZeros = !SqlNames.Same(piece.Groups["prefix"].Value, "FM") || name is "MS" or "US" or ['F', 'F', _];
             var digits = $"printf('%0{(keepsZeros ? width : 1)}d', {number})";
             return piece.Groups["suffix"] is { Success: true } suffix ? $"{digits}, {InCaseOf(suffix.Value, Ordinal(number))}" : digits;
         }

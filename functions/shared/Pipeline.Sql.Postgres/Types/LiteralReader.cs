@@ -40,7 +40,7 @@ internal static partial class LiteralReader
         return [.. array.Groups["element"].Captures.Select(element => element.Value switch
         {
             ['"', .. var quoted, '"'] => Escaped().Replace(quoted, "$1"),
-            var bare => NameScope.Same(bare.Trim(), "null") ? null : bare.Trim(),
+            var bare => SqlNames.Same(bare.Trim(), "null") ? null : bare.Trim(),
         })];
     }
 

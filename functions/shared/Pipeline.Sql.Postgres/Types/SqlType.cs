@@ -167,7 +167,7 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
 
     /// <summary>The type with a name in PostgreSQL's catalog, such as <c>int4</c>; null for other names.</summary>
     public static SqlType? Named(string name) =>
-        name == "numeric" ? AnyNumeric : Array.Find(s_simple, type => NameScope.Same(type.Kind.ToString(), name));
+        name == "numeric" ? AnyNumeric : Array.Find(s_simple, type => SqlNames.Same(type.Kind.ToString(), name));
 
     public static SqlType FromDuckDb(string type) => FromDuckDb(DuckDbType.Parse(type));
 

@@ -54,8 +54,6 @@ internal sealed class ArrayBinder
         where ScopesOf(sum).FirstOrDefault() == scope || !columns.TrueForAll(Bound.ContainsKey)
         select ArraySum.Of(sum, columns, scope, IsOriginal);
 
-    public static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
-
     // Whether a name has the values of the array's column. A subquery may have computed others under it.
     private bool IsOriginal(JsonObject column) => Bound.ContainsKey(column) || (Indirect.Contains(column)
         && !_query.Everything().Any(node => node.Texts("column_name_alias").Concat(node.Texts("aliases")).Append(node.Text("alias"))
@@ -81,7 +79,7 @@ internal sealed class ArrayBinder
 
     // An alias does not hide a column within its own expression.
     private static bool IsAlias(JsonObject select, JsonObject column, string name) =>
-        select.Objects("select_list").Any(item => NameScope.Same(item.Text("alias"), name)
+        select.Objects("select_list").Any(item => SqlNames.Same(item.Text("alias"), name)
             && item != column && !column.Ancestors().Contains(item));
 
     private void BindUnnamed(ArrayReference reference)
@@ -99,7 +97,7 @@ internal sealed class ArrayBinder
         // ORDER BY ALL is written as a star, too.
         bool IsStar(JsonObject node) => node.IsExpression("POSITIONAL_REFERENCE") || (node.IsExpression("STAR")
             && (node.Parent as JsonObject)?.ContainsKey("null_order") != true
-            && (node.Text("relation_name") is "" || NameScope.Same(node.Text("relation_name"), AliasOf(reference.Node))));
+            && (node.Text("relation_name") is "" || SqlNames.Same(node.Text("relation_name"), TreeEditor.AliasOf(reference.Node))));
     }
 
     private void Bind(JsonObject column)
@@ -108,7 +106,7 @@ internal sealed class ArrayBinder
         foreach (var select in ScopesOf(column))
         {
             var sources = SourcesOf(select);
-            var qualifier = sources.Find(source => NameScope.Same(AliasOf(source), names[0]));
+            var qualifier = sources.Find(source => SqlNames.Same(TreeEditor.AliasOf(source), names[0]));
             if (qualifier is not null && names.Count > 1)
             {
                 if (_arrays.TryGetValue(qualifier, out var array)) TryBind(column, [array], names, first: 1, _ => true);
@@ -130,7 +128,7 @@ internal sealed class ArrayBinder
     {
         var isAlias = names.Count == 1 && IsAlias(select, column, names[0]);
         var isSortKey = (column.Parent as JsonObject)?.ContainsKey("null_order") == true;
-        var isInTable = sources.Exists(source => _tables.GetValueOrDefault(source)?.Any(own => NameScope.Same(own.Name, names[0])) == true);
+        var isInTable = sources.Exists(source => _tables.GetValueOrDefault(source)?.Any(own => SqlNames.Same(own.Name, names[0])) == true);
         var derived = sources.FindAll(source => !_arrays.ContainsKey(source) && !_tables.ContainsKey(source));
         var hasRival = isAlias || isInTable || derived.Exists(source => Mentions(source, names[0]));
         var arrays = sources.Where(_arrays.ContainsKey).Select(source => _arrays[source]).ToList();
@@ -150,7 +148,7 @@ internal sealed class ArrayBinder
         {
             if (array.Find(written) is not { } found || !takes(found)) continue;
             array.Use(found);
-            if (!Bound.TryAdd(column, found) || (names.Count == first + 1 && NameScope.Same(found.Name, written))) continue;
+            if (!Bound.TryAdd(column, found) || (names.Count == first + 1 && SqlNames.Same(found.Name, written))) continue;
             _editor.Replace(column, TreeBuilder.Column([.. names.Take(first), found.Name]));
         }
 
@@ -161,8 +159,8 @@ internal sealed class ArrayBinder
     private bool Mentions(JsonObject source, string name)
     {
         var ctes = _query.Everything()
-            .Where(node => node.ContainsKey("key") && NameScope.Same(node.Text("key"), source.Text("table_name")));
-        return ctes.Append(source).SelectMany(definition => definition.Everything()).Any(node => NameScope.Same(node.Text("alias"), name)
+            .Where(node => node.ContainsKey("key") && SqlNames.Same(node.Text("key"), source.Text("table_name")));
+        return ctes.Append(source).SelectMany(definition => definition.Everything()).Any(node => SqlNames.Same(node.Text("alias"), name)
             || node.Texts("column_name_alias").Concat(node.Texts("aliases")).Concat(node.Texts("column_names").TakeLast(1))
                 .Contains(name, StringComparer.OrdinalIgnoreCase));
     }

@@ -38,8 +38,8 @@ internal sealed class ArrayReference(JsonObject node, IReadOnlyList<ArrayColumn>
     public ArrayColumn? Find(string name)
     {
         var found = columns.LastOrDefault(column => column.Spelling == name)
-            ?? columns.FirstOrDefault(column => NameScope.Same(column.Name, name));
-        if (found is not null || columns.Where(column => NameScope.Same(column.Spelling, name)).ToList() is not [var one, var other, ..])
+            ?? columns.FirstOrDefault(column => SqlNames.Same(column.Name, name));
+        if (found is not null || columns.Where(column => SqlNames.Same(column.Spelling, name)).ToList() is not [var one, var other, ..])
             return found;
         throw new SqlException(
             SqlErrorKind.Binding, $"'{name}' may be the variable '{one.Spelling}' or '{other.Spelling}'. Write it in its case.");

@@ -38,7 +38,7 @@ internal sealed record ArraySum(IReadOnlyList<string> Columns, IReadOnlyList<str
         if (select.Text("aggregate_handling") == "FORCE_AGGREGATES") return items;
         if (select["group_sets"] is JsonArray { Count: > 1 }) return [];
         return select.Objects("group_expressions").SelectMany(key => items
-            .Where((item, i) => key.WholeNumber() == i + 1 || (IsColumn(key) && NameScope.Same(item.Text("alias"), NameOf(key))))
+            .Where((item, i) => key.WholeNumber() == i + 1 || (IsColumn(key) && SqlNames.Same(item.Text("alias"), NameOf(key))))
             .Append(key));
     }
 

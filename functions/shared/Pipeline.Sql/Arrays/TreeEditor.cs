@@ -24,10 +24,13 @@ internal sealed class TreeEditor(SqlParser parser, string sql, JsonObject query)
         _isChanged = true;
     }
 
+    /// <summary>The name by which a query refers to a table in its FROM.</summary>
+    public static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
+
     /// <summary>Makes a reference read another table, under the name that it has.</summary>
     public void Redirect(JsonObject table, string name)
     {
-        (table["alias"], table["table_name"]) = (ArrayBinder.AliasOf(table), name);
+        (table["alias"], table["table_name"]) = (AliasOf(table), name);
         _isChanged = true;
     }
 

@@ -46,7 +46,7 @@ internal static class JsonCasts
         foreach (var node in nodes)
         {
             if (casts.Contains(node)) RewriteCast(editor, node);
-            if (!NameScope.Same(node.Text("function_name"), "unix_timestamp")) continue;
+            if (!SqlNames.Same(node.Text("function_name"), "unix_timestamp")) continue;
             foreach (var operand in node.Objects("children").ToList()) editor.Replace(operand, Cast(editor, operand, Zoned));
         }
     }

@@ -43,7 +43,7 @@ internal sealed class StoredTable
         _own = [.. Events.Columns.Where(c => c.Name is not (Retractions.Gone or Retractions.ChangedAt or Enqueued or Sequence))];
         List<ColumnSchema> key = Identity switch
         {
-            RowIdentity.PrimaryKey => [.. events.Rules.PrimaryKey.Select(name => _own.First(c => NameScope.Same(c.Name, name))).Distinct()],
+            RowIdentity.PrimaryKey => [.. events.Rules.PrimaryKey.Select(name => _own.First(c => SqlNames.Same(c.Name, name))).Distinct()],
             RowIdentity.Values => _own,
             _ => [new(Arrived, "BIGINT"), new(Partition, "BIGINT"), new(Position, "BIGINT")],
         };

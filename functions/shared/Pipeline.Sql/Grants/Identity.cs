@@ -11,5 +11,5 @@ internal sealed record Identity(string Name, bool IsOperator = false)
     public bool Is(string? name) => string.Equals(Name, name, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a name with its kind is that of the user, or of one of their groups.</summary>
-    public bool ActsAs(string? name) => Is(name) || Groups.Any(group => NameScope.Same($"group:{group}", name ?? ""));
+    public bool ActsAs(string? name) => Is(name) || Groups.Any(group => SqlNames.Same($"group:{group}", name ?? ""));
 }

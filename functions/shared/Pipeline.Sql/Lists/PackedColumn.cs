@@ -25,14 +25,14 @@ internal sealed partial class PackedColumn
 
     /// <summary>Whether such a string stands beside values of another type, which a packed one would not take.</summary>
     public bool NeedsCoercion =>
-        HasUntyped && _shapes.Keys.Any(shape => shape != s_string && !NameScope.Same(shape.Before, "CAST(NULL AS VARCHAR)"));
+        HasUntyped && _shapes.Keys.Any(shape => shape != s_string && !SqlNames.Same(shape.Before, "CAST(NULL AS VARCHAR)"));
 
     public int ShapeCount => _shapes.Count;
 
     /// <summary>Adds an expression; false if the column cannot be packed with it.</summary>
     public bool TryAdd(string expression, bool needsLiteral)
     {
-        if (NameScope.Same(expression, "NULL"))
+        if (SqlNames.Same(expression, "NULL"))
         {
             _values.Add(null);
             return true;
@@ -40,7 +40,7 @@ internal sealed partial class PackedColumn
 
         var (shape, literal) = Analyze(expression, needsLiteral);
         var isLiteral = shape.Type is not null || TypedNull().IsMatch(expression);
-        if ((needsLiteral && !isLiteral) || NameScope.Same(expression, "DEFAULT")) return false;
+        if ((needsLiteral && !isLiteral) || SqlNames.Same(expression, "DEFAULT")) return false;
         if (!_shapes.TryGetValue(shape, out var number))
         {
             number = _shapes.Count.ToString("x2", CultureInfo.InvariantCulture);

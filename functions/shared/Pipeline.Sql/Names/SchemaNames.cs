@@ -17,7 +17,7 @@ internal static partial class SchemaNames
     public const string Database = "pipeline";
 
     /// <summary>Whether a name stands for the schema without a prefix, which DuckDB calls <c>main</c>.</summary>
-    public static bool IsPublic(string schema) => NameScope.Same(schema, Public) || NameScope.Same(schema, "main");
+    public static bool IsPublic(string schema) => SqlNames.Same(schema, Public) || SqlNames.Same(schema, "main");
 
     /// <summary>The dataset of a table.</summary>
     public static string Join(string? schema, string table) => schema is null || IsPublic(schema) ? table : $"{schema}.{table}";

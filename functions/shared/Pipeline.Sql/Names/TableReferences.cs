@@ -87,7 +87,7 @@ internal sealed partial class TableReferences
         {
             var name = new QualifiedName([.. qualifier.Parts.Take(length)]);
             if (exposed.GetValueOrDefault(name.Table) is not { } datasets) continue;
-            var isTemporary = NameScope.Same(name.Schema!, SchemaNames.Temporary);
+            var isTemporary = SqlNames.Same(name.Schema!, SchemaNames.Temporary);
             if (isTemporary ? datasets.All(SchemaNames.IsTemporary) : datasets.Contains(name.Dataset)) return name;
         }
 

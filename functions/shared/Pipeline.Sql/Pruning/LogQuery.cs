@@ -31,7 +31,7 @@ internal sealed class LogQuery
         _partitions = [];
         foreach (var (index, name) in scan.Table.PartitionColumns.Index())
         {
-            var column = scan.Read.FirstOrDefault(own => NameScope.Same(own.Title, name));
+            var column = scan.Read.FirstOrDefault(own => SqlNames.Same(own.Title, name));
             if (column is null || !IsPlainPartitionColumn(scan.Table, column)) continue;
             _partitions.Add(column);
             _fields.Add((column, file => file.Partition[index]));

@@ -58,7 +58,7 @@ internal static class ScanPruner
         string predicate, TableSchema schema, IReadOnlyList<IReadOnlyList<string?>> partitions, CancellationToken ct)
     {
         List<ColumnSchema> columns =
-            [.. schema.PartitionColumns.Select(name => schema.Columns.First(own => NameScope.Same(own.Name, name)))];
+            [.. schema.PartitionColumns.Select(name => schema.Columns.First(own => SqlNames.Same(own.Name, name)))];
         return TryMatchAsync(predicate, columns, partitions, (values, i) => values[i], ct);
     }
 

@@ -93,7 +93,7 @@ internal sealed class StructCodec<T> : VectorCodec<T>
     }
 
     public override bool Accepts(DuckDbType type) => type.Name == "STRUCT" && _record.Fields.All(field =>
-        type.Children.Any(child => NameScope.Same(child.Field ?? "", field.Name) && field.Codec.Accepts(child.Type)));
+        type.Children.Any(child => SqlNames.Same(child.Field ?? "", field.Name) && field.Codec.Accepts(child.Type)));
 
     public override T ReadValue(int row) => (_read ??= _record.CompileReader<T>())(row);
 

@@ -48,7 +48,7 @@ internal sealed partial class RecordMapper
     }
 
     private static bool Sets(ParameterInfo parameter, PropertyInfo property) =>
-        NameScope.Same(parameter.Name!, property.Name) && parameter.ParameterType == property.PropertyType;
+        SqlNames.Same(parameter.Name!, property.Name) && parameter.ParameterType == property.PropertyType;
 
     private static VectorCodec Instantiate(Type generic, Type[] types, params object[] arguments) =>
         (VectorCodec)Activator.CreateInstance(generic.MakeGenericType(types), arguments)!;

@@ -7,7 +7,7 @@ namespace Pipeline.Sql;
 internal sealed record RecordField(string Name, PropertyInfo Property, VectorCodec Codec)
 {
     /// <summary>Whether a column has its name, apart from case and underscores.</summary>
-    public bool Matches(string column) => NameScope.Same(WithoutUnderscores(column), WithoutUnderscores(Name));
+    public bool Matches(string column) => SqlNames.Same(WithoutUnderscores(column), WithoutUnderscores(Name));
 
     public override string ToString() => $"{Property.ReflectedType!.Name}.{Property.Name}";
 
@@ -25,7 +25,7 @@ internal sealed record RecordMapping(IReadOnlyList<RecordField> Fields, Construc
     {
         var row = Expression.Parameter(typeof(int));
         var arguments = (Constructor?.GetParameters() ?? [])
-            .Select(parameter => Fields.First(field => NameScope.Same(field.Property.Name, parameter.Name!))).ToList();
+            .Select(parameter => Fields.First(field => SqlNames.Same(field.Property.Name, parameter.Name!))).ToList();
         var created = Constructor is null ? Expression.New(typeof(T)) : Expression.New(Constructor, arguments.Select(Read));
         var record = Expression.MemberInit(created, Fields.Except(arguments).Select(field => Expression.Bind(field.Property, Read(field))));
         var count = Expression.AddAssign(

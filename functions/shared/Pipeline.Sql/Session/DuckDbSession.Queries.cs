@@ -104,7 +104,7 @@ public sealed partial class DuckDbSession
         var rows = TypedSql(sql, stored, stored.Select(c => c.Type));
         if (partitionBy.Count == 0)
             return await CopyAsync(rows, stored.Count, path, ParquetOptions(compression, favorsSpeed, []), cancellationToken);
-        var columns = partitionBy.Select(name => stored.First(column => NameScope.Same(column.Name, name)));
+        var columns = partitionBy.Select(name => stored.First(column => SqlNames.Same(column.Name, name)));
         var keys = await PartitionKeys.ReadAsync(this, rows, columns, cancellationToken);
         var options = ParquetOptions(compression, favorsSpeed, [.. keys.Names]);
         return [.. (await CopyAsync(keys.Apply(rows), stored.Count, path, options, cancellationToken)).Select(keys.Resolve)];

@@ -62,8 +62,9 @@ public sealed partial class DuckDbSession : IDisposable
     /// <summary>Shows Parquet files as a table, in place of the one of that name. A confined session reads what lies in its folders.</summary>
     internal void ShowTable(TableSchema schema, IReadOnlyList<ParquetFile> files) => Replace("VIEW", schema.Name, () => TableSql(schema, files));
 
-    /// <summary>Shows partials that the session has written, in place of those of that block.</summary>
-    internal void ShowPartials(ScanBlock block, IReadOnlyList<string> files) => Replace("VIEW", block.Name, () => ExactSql(block.Columns, files, withOrder: true));
+    /// <summary>Shows files of <see cref="WriteExactAsync"/> in the order of their tasks, in place of the view of that name.</summary>
+    internal void ShowExact(string name, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<string> files) =>
+        Replace("VIEW", name, () => ExactSql(columns, files, withOrder: true));
 
     private void Replace(string kind, string name, Func<string> sql)
     {
@@ -79,29 +80,16 @@ public sealed partial class DuckDbSession : IDisposable
         }
     }
 
-    /// <summary>Adds the partials of a block under its name, in the order of their tasks.</summary>
-    /// <param name="block">The block.</param>
-    /// <param name="files">Files written by <see cref="WriteExactAsync"/> for <see cref="ScanBlock.PartialSql"/> or <see cref="ScanBlock.MergeSql"/>; may be none.</param>
-    /// <param name="condition">Rows that are left out where it does not hold; null for none.</param>
-    public void AddPartials(ScanBlock block, IReadOnlyList<string> files, string? condition = null) =>
-        AddView(block.Name, () => ExactSql(block.Columns, files, withOrder: true, condition));
-
-    /// <summary>Adds a derived table under its name.</summary>
-    /// <param name="table">The derived table.</param>
-    /// <param name="files">Files written by <see cref="WriteExactAsync"/> for <see cref="DerivedTable.Sql"/>.</param>
-    /// <param name="condition">Rows that are left out where it does not hold; null for none.</param>
-    public void AddDerived(DerivedTable table, IReadOnlyList<string> files, string? condition = null) =>
-        AddView(table.Name, () => ExactSql(table.Columns, files, withOrder: false, condition));
+    /// <summary>Adds files of <see cref="WriteExactAsync"/> under a name, without the rows that fail a condition, if given.</summary>
+    internal void AddExact(
+        string name, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<string> files, bool withOrder, string? condition) =>
+        AddView(name, () => ExactSql(columns, files, withOrder, condition));
 
     /// <summary>Adds a view of a user's query. To define it binds it, so that waits until the session is confined.</summary>
     internal void AddQuery(string name, string sql) => _queries.Add((name, sql));
 
     /// <summary>Adds a table without rows, or replaces one.</summary>
     internal void AddEmptyTable(string name, IReadOnlyList<ColumnSchema> columns) => AddView(name, () => SqlText.EmptySelect(columns));
-
-    /// <summary>Adds files of a shuffle under a name, in the order of the tasks that wrote them.</summary>
-    internal void AddShuffled(string name, ShuffledTable table, IReadOnlyList<string> files, string? condition) =>
-        AddView(name, () => ExactSql(table.Columns, files, table.HasOrder, condition));
 
     /// <summary>
     /// Closes the session: from here on it reads only the files added so far, writes only to <paramref name="writable"/>, and its

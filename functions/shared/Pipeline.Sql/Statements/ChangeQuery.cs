@@ -70,7 +70,7 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
         return assigned.ToDictionary(
             value => value.Key, value => value.Value == DefaultValues.Keyword ? target.DefaultOf(target.Column(value.Key)) : value.Value);
 
-        static string SqlOf(SqlFragment value) => NameScope.Same(value.Text, DefaultValues.Keyword) ? DefaultValues.Keyword : $"({value})";
+        static string SqlOf(SqlFragment value) => SqlNames.Same(value.Text, DefaultValues.Keyword) ? DefaultValues.Keyword : $"({value})";
     }
 
     /// <summary>The WITH clause of the statement's queries, which names a MERGE's source <see cref="Source"/>.</summary>

@@ -91,7 +91,7 @@ internal sealed class ColumnParser(SqlTokens tokens)
 
         var value = tokens.Until("a default value", tokens.At("NULL") ? s_options : ["NULL", .. s_options]).Text;
         IdentityFunctions.EnsureNoneIn(value);
-        Edits.Add(new SetDefault(column, NameScope.Same(value, "NULL") ? null : value));
+        Edits.Add(new SetDefault(column, SqlNames.Same(value, "NULL") ? null : value));
     }
 
     /// <summary>Reads a constraint of the table.</summary>

@@ -27,7 +27,7 @@ internal sealed record CopyStatement(string Query, string Target, ExportOptions 
 
     /// <summary>The parameters without one that only names the file.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> OfQuery(IReadOnlyList<KeyValuePair<string, string>> parameters) =>
-        Parameter is null || SqlTokens.Contains(Query, Target) ? parameters : [.. parameters.Where(p => !NameScope.Same(p.Key, Parameter))];
+        Parameter is null || SqlTokens.Contains(Query, Target) ? parameters : [.. parameters.Where(p => !SqlNames.Same(p.Key, Parameter))];
 
     // Blanks take the place of what precedes it, so that errors have the right line and column.
     private static string Subquery(string sql, SqlTokens tokens)

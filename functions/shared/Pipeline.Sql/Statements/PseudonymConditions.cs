@@ -71,7 +71,7 @@ internal sealed partial class PseudonymConditions(
     private Operand ReadToken(SqlTokens tokens)
     {
         var text = tokens.NextText;
-        var constant = parameters.FirstOrDefault(parameter => NameScope.Same($"${parameter.Key}", text)).Value ?? text;
+        var constant = parameters.FirstOrDefault(parameter => SqlNames.Same($"${parameter.Key}", text)).Value ?? text;
         var isType = tokens.Peek(-1) is ":" or "AS";
         if (!tokens.AtName || text.EndsWith('\'') || tokens.Peek(1) == "(" || isType || s_keywords.Contains(tokens.Peek()))
         {
@@ -81,7 +81,7 @@ internal sealed partial class PseudonymConditions(
 
         var (table, name) = ((string?)null, tokens.Name(""));
         while (tokens.Accept(".") && tokens.AtName) (table, name) = (name, tokens.Name(""));
-        var isOfTarget = table is null || NameScope.Same(table, statement.Alias);
+        var isOfTarget = table is null || SqlNames.Same(table, statement.Alias);
         return new Operand(isOfTarget && pseudonymised.Contains(name, StringComparer.OrdinalIgnoreCase) ? name : null, HasRows: true);
     }
 

@@ -22,7 +22,7 @@ internal static class SchemaEvolution
         var changes = new List<ColumnSchema>();
         foreach (var column in source.Where(column => assigned.Contains(column.Name)))
         {
-            if (target.Schema.Columns.FirstOrDefault(own => NameScope.Same(own.Name, column.Name)) is not { } old)
+            if (target.Schema.Columns.FirstOrDefault(own => SqlNames.Same(own.Name, column.Name)) is not { } old)
                 changes.Add(column);
             else if (CommonType.Of(old.Type, column.Type) is { } type && type != old.Type
                 && !target.Schema.PartitionColumns.Contains(old.Name))

@@ -74,7 +74,7 @@ internal sealed partial class SqlTokens
         Scan(sql).Take(1).Any(token => keywords.Contains(sql[token.Start..token.End], StringComparer.OrdinalIgnoreCase));
 
     /// <summary>Whether SQL has a keyword or parameter among its tokens.</summary>
-    public static bool Contains(string sql, string token) => new SqlTokens(sql)._tokens.Exists(own => NameScope.Same(own.Keyword, token));
+    public static bool Contains(string sql, string token) => new SqlTokens(sql)._tokens.Exists(own => SqlNames.Same(own.Keyword, token));
 
     /// <summary>Whether SQL has a name among its tokens.</summary>
     public static bool Mentions(string sql, string name)
@@ -82,7 +82,7 @@ internal sealed partial class SqlTokens
         for (var tokens = new SqlTokens(sql); !tokens.AtEnd;)
         {
             if (!tokens.AtName) tokens.Skip();
-            else if (NameScope.Same(tokens.Name(""), name)) return true;
+            else if (SqlNames.Same(tokens.Name(""), name)) return true;
         }
 
         return false;

@@ -193,7 +193,7 @@ internal sealed class StatementParser(SqlTokens tokens)
         do
         {
             var column = tokens.ColumnName();
-            if (tokens.At(".") && !NameScope.Same(column, alias))
+            if (tokens.At(".") && !SqlNames.Same(column, alias))
                 throw tokens.Error(
                     $"SET assigns whole columns of {alias}. To change a field, write {column} = struct_update({column}, …).");
             if (tokens.Accept(".")) column = tokens.ColumnName();

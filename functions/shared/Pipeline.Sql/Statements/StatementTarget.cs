@@ -12,7 +12,7 @@ internal sealed record StatementTarget(
 
     /// <summary>The column that a statement names.</summary>
     /// <exception cref="SqlException">There is none.</exception>
-    public ColumnSchema Column(string name) => Schema.Columns.FirstOrDefault(column => NameScope.Same(column.Name, name))
+    public ColumnSchema Column(string name) => Schema.Columns.FirstOrDefault(column => SqlNames.Same(column.Name, name))
         ?? throw new SqlException(SqlErrorKind.Binding,
             $"The target table has no column '{name}'.{NearestName.Hint(name, Schema.Columns.Select(column => column.Name))}")
         {

@@ -59,7 +59,7 @@ internal static class StoredExpression
     public static async Task<string> RenameAsync(string condition, string column, string newName, CancellationToken ct)
     {
         var tree = await ParseAsync(condition, ct);
-        foreach (var node in ColumnsIn(tree).Where(node => NameScope.Same(node.Texts("column_names")[0], column)).ToList())
+        foreach (var node in ColumnsIn(tree).Where(node => SqlNames.Same(node.Texts("column_names")[0], column)).ToList())
             node["column_names"]![0] = newName;
         using var binder = new QueryBinder([]);
         return binder.Parser.PrintExpression(tree);

@@ -79,7 +79,7 @@ internal sealed class StreamParser(SqlTokens tokens)
     {
         var column = tokens.ColumnName();
         tokens.Expect("AS");
-        if (!NameScope.Same(tokens.ColumnName(), column)) throw InvalidWatermark();
+        if (!SqlNames.Same(tokens.ColumnName(), column)) throw InvalidWatermark();
         _options.Set(["eventTime"], column);
         if (!tokens.Accept("- INTERVAL")) return;
         var words = tokens.Until("an interval", ",").Text.ToUpperInvariant().Split(['\'', ' '], StringSplitOptions.RemoveEmptyEntries);

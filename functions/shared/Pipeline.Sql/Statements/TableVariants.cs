@@ -78,7 +78,7 @@ internal static partial class TableVariants
     {
         var arguments = call.Objects("children").ToList();
         var named = arguments is [var argument] && argument.Texts("column_names") is [var alias]
-            ? tables.FindAll(table => NameScope.Same(AliasOf(table), alias)) : arguments.Count == 0 ? tables : [];
+            ? tables.FindAll(table => SqlNames.Same(AliasOf(table), alias)) : arguments.Count == 0 ? tables : [];
         return named is [var only] ? only : throw new SqlException(SqlErrorKind.Binding, tables.Count == 0
             ? $"{FileFunction}() needs a dataset in the FROM clause of its own SELECT. Move it into the subquery that reads the dataset."
             : $"Tell {FileFunction} which table you mean: {FileFunction}({AliasOf(tables[0])}).", SqlPosition.Of(call, sql));
@@ -88,13 +88,13 @@ internal static partial class TableVariants
     {
         var stars = select.Objects("select_list").SelectMany(item => item.Everything()).Where(node => node.IsExpression("STAR")
             && node.Ancestors().First(parent => parent.IsQuery()) == select
-            && node.Text("relation_name") is var relation && (relation.Length == 0 || NameScope.Same(relation, alias)));
+            && node.Text("relation_name") is var relation && (relation.Length == 0 || SqlNames.Same(relation, alias)));
         foreach (var star in stars.Where(star => !star.Texts("exclude_list").Contains(MetadataColumns.SourceFile)).ToList())
             star["exclude_list"]!.AsArray().Add((JsonNode)MetadataColumns.SourceFile);
     }
 
     private static bool IsFileCall(JsonObject node) =>
-        node.IsExpression("FUNCTION") && NameScope.Same(node.Text("function_name"), FileFunction);
+        node.IsExpression("FUNCTION") && SqlNames.Same(node.Text("function_name"), FileFunction);
 
     private static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
 

@@ -49,7 +49,7 @@ internal sealed partial class ValuesList
 
     private string TypeOf(SqlFragment value) => _typeOfShape[ShapeOf(value)];
 
-    private static bool IsNull(SqlFragment value) => NameScope.Same(value.Text, "NULL");
+    private static bool IsNull(SqlFragment value) => SqlNames.Same(value.Text, "NULL");
 
     // Literals of one shape have one type, so a long list needs few of them bound.
     private static string ShapeOf(SqlFragment value)

@@ -40,7 +40,7 @@ internal sealed class BoundStream(
     public IEnumerable<TimeWindowNode> Windows => Root.Descendants().OfType<TimeWindowNode>();
 
     public bool HasWindowsOfEventTime =>
-        Windows.All(node => Sources.Any(source => NameScope.Same(source.TimeColumn, node.Window.Call.TimeColumn)));
+        Windows.All(node => Sources.Any(source => SqlNames.Same(source.TimeColumn, node.Window.Call.TimeColumn)));
 
     /// <summary>The query as a batch job has it: its windows are plain grouping keys, and never close.</summary>
     public BoundStream WithPlainWindows => withPlainWindows?.Value ?? this;
@@ -48,7 +48,7 @@ internal sealed class BoundStream(
     public EventTable EventsOf(ScanNode scan) => Sources[SourceOf(scan)];
 
     /// <summary>The column of a scan that drives the watermark; null if the query cannot see it.</summary>
-    public PlanColumn? TimeOf(ScanNode scan) => scan.Read.FirstOrDefault(column => NameScope.Same(column.Title, EventsOf(scan).TimeColumn));
+    public PlanColumn? TimeOf(ScanNode scan) => scan.Read.FirstOrDefault(column => SqlNames.Same(column.Title, EventsOf(scan).TimeColumn));
 
     /// <summary>The scans of reference tables in a plan.</summary>
     public IEnumerable<ScanNode> References(PlanNode plan) => plan.Descendants().OfType<ScanNode>().Where(scan => SourceOf(scan) < 0);

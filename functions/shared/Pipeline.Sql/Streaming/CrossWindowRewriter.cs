@@ -121,7 +121,7 @@ internal sealed class CrossWindowRewriter
         JsonObject? SortKey(JsonObject key)
         {
             if (!key.IsExpression()) return null;
-            var position = key.Texts("column_names") is [var name] ? names.FindIndex(own => NameScope.Same(own, name)) : -1;
+            var position = key.Texts("column_names") is [var name] ? names.FindIndex(own => SqlNames.Same(own, name)) : -1;
             if (position >= 0) return TreeBuilder.Integer(position + 1);
             return key.IsExpression("STAR") ? key.Copy() : OverColumns(key);
         }
@@ -141,7 +141,7 @@ internal sealed class CrossWindowRewriter
 
     private string AddColumn(JsonObject item, JsonObject value)
     {
-        if (NameOf(item) == "" || _columns.Exists(column => NameScope.Same(NameOf(column.Item), NameOf(item))))
+        if (NameOf(item) == "" || _columns.Exists(column => SqlNames.Same(NameOf(column.Item), NameOf(item))))
             item["alias"] = Enumerable.Range(1, int.MaxValue).Select(number => $"value{SqlText.Number(number)}").First(_mentioned.Add);
         _columns.Add((item, value));
         return NameOf(item);

@@ -13,7 +13,7 @@ internal static class GroupKeys
         var group = select.Objects("group_expressions").ElementAt(key);
         if (group.WholeNumber() is { } position) return items.ElementAtOrDefault((int)position - 1) ?? group;
         return group.Texts("column_names") is [var name] && !query.Sources[0].HasColumn(name)
-            ? items.Find(item => NameScope.Same(item.Text("alias"), name)) ?? group
+            ? items.Find(item => SqlNames.Same(item.Text("alias"), name)) ?? group
             : group;
     }
 
@@ -26,7 +26,7 @@ internal static class GroupKeys
         {
             if (first.Input is BufferedRows) return name;
             var isOwn = query.Rules.Layout < StateLayout.Release16
-                || (query.Scans(first.Node).First().Read.Contains(column) && NameScope.Same(name, column!.Title));
+                || (query.Scans(first.Node).First().Read.Contains(column) && SqlNames.Same(name, column!.Title));
             if (isOwn && query.Sources[0].HasColumn(name) && !new ReleasedPlans(query).IsAmbiguous(first, name)) return name;
         }
 
@@ -49,7 +49,7 @@ internal static class GroupKeys
         List<PlanColumn>? key = node switch
         {
             ScanNode scan when query.Changes(scan) && query.Rules.PrimaryKey.Count > 0 =>
-                [.. query.Rules.PrimaryKey.Select(name => scan.Read.First(column => NameScope.Same(column.Title, name)))],
+                [.. query.Rules.PrimaryKey.Select(name => scan.Read.First(column => SqlNames.Same(column.Title, name)))],
             AggregateNode aggregate when aggregate.Groups.Index().All(group => IsSelected(aggregate, group.Index)) =>
                 [.. aggregate.Groups.Select(group => group.Column)],
             ScanNode or AggregateNode or SetNode or OpaqueNode { Sources: [] } => null,

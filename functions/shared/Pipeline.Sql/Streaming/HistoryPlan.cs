@@ -9,7 +9,7 @@ internal sealed record EventTable(TableSchema Schema, string OtherName, string T
     /// <summary>What the stream's spec adds to the meaning of a query.</summary>
     public StreamRules Rules { get; init; } = StreamRules.None;
 
-    public bool HasColumn(string name) => Schema.Columns.Any(column => NameScope.Same(column.Name, name));
+    public bool HasColumn(string name) => Schema.Columns.Any(column => SqlNames.Same(column.Name, name));
 
     /// <summary>The table without the columns that mark changes and, unless they are wanted, those of an event's arrival.</summary>
     public TableSchema Visible(bool withArrival) => Schema with

@@ -141,7 +141,7 @@ internal sealed class PaneRule(BoundStream query, Aggregation first)
             Description = joined.Description,
         };
 
-        bool IsKey(PlanColumn? column, int key) => column is not null && NameScope.Same(column.Title, events[0].Keys[key])
+        bool IsKey(PlanColumn? column, int key) => column is not null && SqlNames.Same(column.Title, events[0].Keys[key])
             && events.Exists(table => column.QualifiedTitle == $"{table.Events.Schema.Name}.{table.Keys[key]}");
     }
 }

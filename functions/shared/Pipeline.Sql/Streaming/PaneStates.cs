@@ -94,7 +94,7 @@ internal sealed class PaneStates
         var eventTime = _query.Sources[0].TimeColumn;
         var call = _window.Call with
         {
-            TimeColumn = _query.Windows.LastOrDefault()?.Window.Call.TimeColumn is { } time && NameScope.Same(time, StoredTable.Enqueued)
+            TimeColumn = _query.Windows.LastOrDefault()?.Window.Call.TimeColumn is { } time && SqlNames.Same(time, StoredTable.Enqueued)
                 ? StoredTable.Enqueued : eventTime,
         };
         var block = Schema([.. Named(_node.Groups, SplitNames.Group), .. _finer.Take(_plan.Keys.Count), .. _states]);

@@ -35,7 +35,7 @@ internal static class ProcessRule
 
         string Sql(string condition) => SqlNode.Statement(StreamShape.Prune(events.Where(condition).Select(query.Root.Columns)));
 
-        int PositionOf(string name) => events.Scan.Read.FirstOrDefault(column => NameScope.Same(column.Title, name)) is { } read
+        int PositionOf(string name) => events.Scan.Read.FirstOrDefault(column => SqlNames.Same(column.Title, name)) is { } read
             && query.Root.PositionsOf(StreamShape.CopiesOf(read, query.Root)) is [var position, ..] ? position
             : throw StreamChecks.CannotRun($"a process function needs its key and the event time. Select the source's column '{name}'");
     }

@@ -92,9 +92,9 @@ internal sealed partial class ReleasedPlans(BoundStream query)
     public bool IsAmbiguous(Aggregation first, string name)
     {
         var select = !IsCurrent && ReferenceEquals(first.Select, query.Root) ? query.Written : first.Select.Syntax!;
-        var tables = query.References(first.Node).Where(scan => scan.Read.Any(column => NameScope.Same(column.Title, name))).ToList();
-        return select.Object("from_table")!.Everything().Any(node => (NameScope.Same(node.Text("alias"), name) && !Names(node, name))
-            || tables.Exists(scan => NameScope.Same(scan.Table.Name, node.Text("table_name"))));
+        var tables = query.References(first.Node).Where(scan => scan.Read.Any(column => SqlNames.Same(column.Title, name))).ToList();
+        return select.Object("from_table")!.Everything().Any(node => (SqlNames.Same(node.Text("alias"), name) && !Names(node, name))
+            || tables.Exists(scan => SqlNames.Same(scan.Table.Name, node.Text("table_name"))));
     }
 
     /// <summary>Whether the next SELECT can limit a row number: it has an alias.</summary>
@@ -169,7 +169,7 @@ internal sealed partial class ReleasedPlans(BoundStream query)
     {
         if (query.Root is not OpaqueNode { IsWholeQuery: true, WhyNotSplit: var reason }) return false;
         var nodes = query.Written.Everything().ToList();
-        if (nodes.Count(node => NameScope.Same(node.Text("table_name"), query.Sources[0].Schema.Name)) > 1) return false;
+        if (nodes.Count(node => SqlNames.Same(node.Text("table_name"), query.Sources[0].Schema.Name)) > 1) return false;
         return nodes.Where(Tree.IsQuery).All(RowWise.Is) ? true : throw StreamChecks.CannotRun(
             $"the partitions that version 1.1 gave its state are unknown, as {reason}. Rewind it, if the hub still has all its events");
     }
@@ -209,13 +209,13 @@ internal sealed partial class ReleasedPlans(BoundStream query)
         {
             if (node.Texts("column_names") is not [var table, var name]) return text;
             spellings.TryAdd(name, table);
-            var column = TreeBuilder.Column(NameScope.Same(spellings[name], table) ? name : $"{table}_{name}");
+            var column = TreeBuilder.Column(SqlNames.Same(spellings[name], table) ? name : $"{table}_{name}");
             return text.Replace(query.Compiler.Print(node), query.Compiler.Print(column), StringComparison.Ordinal);
         });
     }
 
     private static bool Names(JsonObject node, string column) =>
-        node.Texts("column_names") is [.., var name] && NameScope.Same(name, column);
+        node.Texts("column_names") is [.., var name] && SqlNames.Same(name, column);
 
     private static bool HasAliasFor(JsonObject select, PlanColumn column) =>
         select.Objects("select_list").Any(item => Names(item, column.Title) && item.Text("alias") != "");
@@ -227,9 +227,9 @@ internal sealed partial class ReleasedPlans(BoundStream query)
         JoinsOf(join).Any(own => own.Text("join_type") == "RIGHT" && !HasSource(own.Object("left")!));
 
     private bool HasSource(JsonObject from) =>
-        from.Everything().Any(table => query.Sources.Any(source => NameScope.Same(source.Schema.Name, table.Text("table_name"))));
+        from.Everything().Any(table => query.Sources.Any(source => SqlNames.Same(source.Schema.Name, table.Text("table_name"))));
 
-    private bool AreAlike(JsonObject one, JsonObject other) => NameScope.Same(query.Compiler.Print(one), query.Compiler.Print(other));
+    private bool AreAlike(JsonObject one, JsonObject other) => SqlNames.Same(query.Compiler.Print(one), query.Compiler.Print(other));
 
     [GeneratedRegex(@" OVER \((PARTITION BY|\))?|(?<![\w.'])(?i:window_(start|end))\b")]
     private static partial Regex WindowParts();

@@ -56,7 +56,7 @@ internal sealed class Retractions
     public static string? FindProblem(BoundStream query, AggregateNode node)
     {
         if (TimeWindowNode.Below(node)?.Window.Call is { } window
-            && (window.Slide == 0 || NameScope.Same(window.TimeColumn, StoredTable.Enqueued)))
+            && (window.Slide == 0 || SqlNames.Same(window.TimeColumn, StoredTable.Enqueued)))
             return $"Only totals and tumble, hop and cumulate windows over a row's time support retractions. {Advice}";
         if (!query.ReadsDirectly(node))
             return "Aggregates over a changelog must read it in the outermost FROM. Use FROM events, without a subquery";

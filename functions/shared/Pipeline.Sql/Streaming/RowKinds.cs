@@ -127,7 +127,7 @@ internal sealed class RowKinds(BoundStream query)
         var time = query.Sources[0].TimeColumn;
         if (window?.Window.Call.TimeColumn is { } name)
         {
-            return NameScope.Same(name, time) || NameScope.Same(name, StoredTable.Enqueued) ? null
+            return SqlNames.Same(name, time) || SqlNames.Same(name, StoredTable.Enqueued) ? null
                 : $"A window must use the column that drives the watermark. Use {time} or {StoredTable.Enqueued}";
         }
 

@@ -65,7 +65,7 @@ internal sealed class StreamBinder(
     }
 
     private static IEnumerable<JsonObject> Reads(JsonObject query, string table) =>
-        query.Everything().Where(node => node.Type() == "BASE_TABLE" && NameScope.Same(node.Text("table_name"), table));
+        query.Everything().Where(node => node.Type() == "BASE_TABLE" && SqlNames.Same(node.Text("table_name"), table));
 
     private static string AliasOf(JsonObject table) => table.Text("alias") is { Length: > 0 } alias ? alias : table.Text("table_name");
 
@@ -74,7 +74,7 @@ internal sealed class StreamBinder(
         var query = await binder.Parser.ParseAsync(sql, ct);
         List<TableSchema> tables = [.. sources.Select(source => source.Visible(withArrival: true))];
         var hub = sources[0].OtherName;
-        var hasHubName = !tables.Exists(table => NameScope.Same(table.Name, hub));
+        var hasHubName = !tables.Exists(table => SqlNames.Same(table.Name, hub));
         if (hasHubName) tables.Add(tables[0] with { Name = hub });
         new SqlChecker(sql, [.. tables, .. references]).Check(query);
         foreach (var table in hasHubName ? Reads(query, hub) : [])
@@ -109,7 +109,7 @@ internal sealed class StreamBinder(
             foreach (var star in select.Objects("select_list").Where(item => item.IsExpression("STAR") && !item.Flag("columns")))
             {
                 var relation = star.Text("relation_name");
-                if (!aliases.Exists(alias => relation == "" || NameScope.Same(alias, relation))) continue;
+                if (!aliases.Exists(alias => relation == "" || SqlNames.Same(alias, relation))) continue;
                 foreach (var name in s_arrivalColumns.Except(star.Texts("exclude_list"), StringComparer.OrdinalIgnoreCase))
                     star["exclude_list"]!.AsArray().Add((JsonNode)name);
             }
@@ -121,14 +121,14 @@ internal sealed class StreamBinder(
 
         IEnumerable<JsonObject> SourcesIn(JsonObject from) => from.Type() switch
         {
-            "BASE_TABLE" when withArrival.Exists(source => NameScope.Same(source.Schema.Name, from.Text("table_name"))) => [from],
+            "BASE_TABLE" when withArrival.Exists(source => SqlNames.Same(source.Schema.Name, from.Text("table_name"))) => [from],
             "JOIN" when !isSingle => SourcesIn(from.Object("left")!).Concat(SourcesIn(from.Object("right")!)),
             _ => [],
         };
     }
 
     private EventTable? SourceOf(JsonObject? table) =>
-        sources.FirstOrDefault(source => NameScope.Same(source.Schema.Name, table?.Text("table_name") ?? ""));
+        sources.FirstOrDefault(source => SqlNames.Same(source.Schema.Name, table?.Text("table_name") ?? ""));
 
     private bool IsTemporalJoin(JsonObject node) => node.Text("ref_type") == "ASOF" && node.Object("condition") is not null
         && SourceOf(node.Object("right"))?.Rules.HasDeletes == true
@@ -141,7 +141,7 @@ internal sealed class StreamBinder(
         var conditions = ExpressionBinder.Conjuncts(join.Object("condition")!)
             .Where(condition => condition.Type() is not (SqlExpr.Equal or SqlExpr.NotDistinct)).ToList();
         var order = conditions.Find(condition => condition.Below().All(side => side.IsExpression("COLUMN_REF"))
-            && condition.Below().Any(side => NameScope.Same(side.Texts("column_names")[^1], time)));
+            && condition.Below().Any(side => SqlNames.Same(side.Texts("column_names")[^1], time)));
         var wrapper = _compiler.Parse(["coalesce(c, false)"])[0];
         foreach (var condition in conditions.Where(own => order is not null && own != order))
             condition.Become(wrapper.Replace(own => own.IsExpression("COLUMN_REF") ? condition.Copy() : null));

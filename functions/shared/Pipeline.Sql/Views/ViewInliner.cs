@@ -78,7 +78,7 @@ internal sealed class ViewInliner
         {
             var name = table.Text("table_name");
             var alias = table.Text("alias") is { Length: > 0 } own ? own : name;
-            if (within?.Tables.FirstOrDefault(source => NameScope.Same(source.Key, name)).Value is { } dataset)
+            if (within?.Tables.FirstOrDefault(source => SqlNames.Same(source.Key, name)).Value is { } dataset)
                 (table["table_name"], table["alias"]) = (name = ViewDefinition.SourceName(dataset), alias);
             _tables.Add(name);
             if (_find(name) is not { } view) continue;

@@ -51,7 +51,7 @@ internal static class WindowTables
         for (var comma = tokens.Offset; !HasEnded(tokens, depth, s_afterGroups); comma = tokens.NextOffset, tokens.Accept(","))
         {
             var start = tokens.NextOffset;
-            if (alias is not null && NameScope.Same(tokens.NextText, alias) && tokens.Peek(1) == ".")
+            if (alias is not null && SqlNames.Same(tokens.NextText, alias) && tokens.Peek(1) == ".")
                 tokens.MoveTo(start + alias.Length + 1);
             var isWindow = IsAtColumn(tokens);
             if (tokens.At(",")) return [];
@@ -68,7 +68,7 @@ internal static class WindowTables
     {
         for (tokens.MoveTo(select); !HasEnded(tokens, depth, s_afterSelect);)
         {
-            var (start, isAlias) = (tokens.NextOffset, NameScope.Same(tokens.NextText, alias));
+            var (start, isAlias) = (tokens.NextOffset, SqlNames.Same(tokens.NextText, alias));
             tokens.Skip();
             if (isAlias && tokens.Accept(".") && IsAtColumn(tokens)) yield return new Edit(start, tokens.Offset, "");
         }

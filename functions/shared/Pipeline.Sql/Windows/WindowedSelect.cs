@@ -66,7 +66,7 @@ internal sealed class WindowedSelect
             if (!node.IsExpression()) return null;
             if (HasOwnScope(node) || StoredWindows.IsWindowName(node) || _keys.Exists(key => AreSame(key, node))) return node.Copy();
             if (node.Texts("column_names") is not [var name]) return null;
-            var named = visible.FindLast(item => NameScope.Same(item.Text("alias"), name));
+            var named = visible.FindLast(item => SqlNames.Same(item.Text("alias"), name));
             return named is null ? null : Expand(named).WithAlias(node.Text("alias"));
         });
     }
@@ -78,8 +78,8 @@ internal sealed class WindowedSelect
     /// <summary>Whether two expressions are equal, but for the case and the tables of two plain columns.</summary>
     public static bool AreSame(JsonObject one, JsonObject other) => (one.Texts("column_names"), other.Texts("column_names")) switch
     {
-        ([var name], [.., var last]) => NameScope.Same(name, last),
-        ([.., var last], [var name]) => NameScope.Same(name, last),
+        ([var name], [.., var last]) => SqlNames.Same(name, last),
+        ([.., var last], [var name]) => SqlNames.Same(name, last),
         _ => TreeComparer.SameExpression(one, other),
     };
 

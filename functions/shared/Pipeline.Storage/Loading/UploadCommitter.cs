@@ -266,7 +266,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         return change with { Columns = columns, Retyped = retyped };
 
         bool IsUntyped(ColumnSchema column, string type) =>
-            files.SelectMany(file => file.Footer.Columns).Where(own => NameScope.Same(own.Name, column.Name)).ToList() is [_, ..] inFiles
+            files.SelectMany(file => file.Footer.Columns).Where(own => SqlNames.Same(own.Name, column.Name)).ToList() is [_, ..] inFiles
             && inFiles.TrueForAll(own => own.IsUntyped && DatasetSchema.TakesUntyped(type, own.Type));
 
         async Task<string?> TypeOfAsync(ColumnSchema column, string type)

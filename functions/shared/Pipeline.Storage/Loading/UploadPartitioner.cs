@@ -17,7 +17,7 @@ internal sealed class UploadPartitioner(IObjectStore store, DatasetCatalog catal
 
     /// <summary>The columns, with the table's names and types for its partition columns.</summary>
     public List<ColumnSchema> WithPartitionTypes(IReadOnlyList<ColumnSchema> columns) => [.. columns.Select(column =>
-        table.Columns.FirstOrDefault(known => _partitionBy.Contains(known.Name) && NameScope.Same(known.Name, column.Name)) is { } known
+        table.Columns.FirstOrDefault(known => _partitionBy.Contains(known.Name) && SqlNames.Same(known.Name, column.Name)) is { } known
             ? new ColumnSchema(known.Name, known.SqlType) : column)];
 
     /// <summary>Writes the parts of a file. They record its name, so that uploading it again replaces their rows.</summary>

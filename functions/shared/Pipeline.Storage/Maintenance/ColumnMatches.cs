@@ -42,7 +42,7 @@ internal sealed class ColumnMatches(IObjectStore store, TableEraser tables, Foot
 
     private static SubjectSql? Match(IReadOnlyList<ColumnSchema> columns, string name, IReadOnlyList<string> values)
     {
-        if (columns.FirstOrDefault(one => NameScope.Same(one.Name, name)) is not { Type: "VARCHAR" } column) return null;
+        if (columns.FirstOrDefault(one => SqlNames.Same(one.Name, name)) is not { Type: "VARCHAR" } column) return null;
         var condition = $"coalesce({SqlText.Name(column.Name)} IN ({string.Join(", ", values.Select(SqlText.Literal))}), false)";
         // The files of other writers lack the column, or have only NULL in it.
         var mayHaveValues = $"{SqlText.Name($"nulls_{column.Name}")} IS DISTINCT FROM row_count";

@@ -22,7 +22,7 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         }
 
         var columns = (await catalog.FindAsync(dataset, ct)).Columns;
-        var column = columns.FirstOrDefault(c => NameScope.Same(c.Name, retention.Column))
+        var column = columns.FirstOrDefault(c => SqlNames.Same(c.Name, retention.Column))
             ?? throw new SchemaMismatchException($"Dataset '{dataset}' has no column '{retention.Column}'.{NearestName.Hint(retention.Column, columns.Select(c => c.Name))}");
         if (!RowRetention.IsTime(column.Type)) throw new SchemaMismatchException(
             $"Column '{column.Name}' of dataset '{dataset}' is {column.Type}. Specify a DATE or TIMESTAMP column.");
@@ -61,7 +61,7 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
     // A date expires with the end of its day, and a null never does.
     private static SubjectSql? ExpiredRows(IReadOnlyList<ColumnSchema> columns, string name, DateTime before)
     {
-        if (columns.FirstOrDefault(c => NameScope.Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.Type)) return null;
+        if (columns.FirstOrDefault(c => SqlNames.Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.Type)) return null;
         var moment = (column.Type == "DATE" ? before.AddDays(-1) : before).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
         var limit = column.Type == "TIMESTAMP WITH TIME ZONE" ? $"TIMESTAMPTZ '{moment}+00'" : $"TIMESTAMP '{moment}'";
         var (min, nulls) = (SqlText.Name($"min_{column.Name}"), SqlText.Name($"nulls_{column.Name}"));
@@ -74,7 +74,7 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
     // Null where the statistics do not say, or a row has no time.
     private static DateTime? NewestOf(DeltaSnapshot table, DeltaAdd file, string name)
     {
-        if (table.Columns.FirstOrDefault(c => NameScope.Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.SqlType))
+        if (table.Columns.FirstOrDefault(c => SqlNames.Same(c.Name, name)) is not { } column || !RowRetention.IsTime(column.SqlType))
             return null;
         var newest = table.Metadata.PartitionColumns.Contains(column.Name)
             ? file.PartitionValues.GetValueOrDefault(column.StoredName)

@@ -124,13 +124,13 @@ internal sealed record LabelTable(DataFile File, IReadOnlyList<ColumnSchema> Col
     private ColumnSchema? Renamed(int index)
     {
         var column = Columns[index];
-        if (!NameScope.Same(column.Name, PhotoTable.Image) && !NameScope.Same(column.Name, PhotoTable.File)) return column;
+        if (!SqlNames.Same(column.Name, PhotoTable.Image) && !SqlNames.Same(column.Name, PhotoTable.File)) return column;
         return index == Key ? null : column with { Name = $"{column.Name}_1" };
     }
 
     private object? ValueOf(PhotoRow row, ColumnSchema column)
     {
-        var value = row.Values.Where((_, i) => Renamed(i) is { } own && NameScope.Same(own.Name, column.Name)).FirstOrDefault();
+        var value = row.Values.Where((_, i) => Renamed(i) is { } own && SqlNames.Same(own.Name, column.Name)).FirstOrDefault();
         return column.Type == "DOUBLE" && value is long integer ? (double)integer : value;
     }
 }

@@ -51,7 +51,7 @@ internal sealed record PhotoTable(IReadOnlyList<ColumnSchema> Columns, IReadOnly
 
     /// <summary>The position of a column among a row's values; null if there is none of that name.</summary>
     public int? IndexOf(string column) =>
-        Columns.Index().Where(one => NameScope.Same(one.Item.Name, column)).Select(one => (int?)one.Index).FirstOrDefault();
+        Columns.Index().Where(one => SqlNames.Same(one.Item.Name, column)).Select(one => (int?)one.Index).FirstOrDefault();
 
     /// <summary>The values of the column <see cref="Split"/>; empty if there is none.</summary>
     public List<string> Splits() => IndexOf(Split) is { } at ? [.. Rows.Select(row => row.Values[at]).OfType<string>().Distinct()] : [];

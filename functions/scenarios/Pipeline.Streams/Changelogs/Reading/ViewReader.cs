@@ -69,7 +69,7 @@ internal sealed class ViewReader
     public TimeProgress? TimeOf(ViewHead head, ChangelogEntry stop)
     {
         if (!_spec.Rules.HasViewWatermark) return null;
-        var attribute = head.Stream!.Query.Plan.TimeAttributes.FirstOrDefault(one => NameScope.Same(one.Column, _spec.EventTime!))
+        var attribute = head.Stream!.Query.Plan.TimeAttributes.FirstOrDefault(one => SqlNames.Same(one.Column, _spec.EventTime!))
             ?? throw new EventHubException(
                 $"The view '{View}' has no watermark for '{_spec.EventTime}'. Drop this reader, and create it again.");
         return stop.Progress!.Time is not { Watermark: { } emitted } time ? stop.Progress.Time

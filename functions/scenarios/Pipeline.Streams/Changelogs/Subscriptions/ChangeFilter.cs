@@ -50,7 +50,7 @@ internal sealed class ChangeFilter
         $"{function}({SqlText.Literal(value)} AS {column.Type})";
 
     private static ColumnSchema ColumnOf(string name, IReadOnlyList<ColumnSchema> columns) =>
-        columns.FirstOrDefault(column => NameScope.Same(column.Name, name))
+        columns.FirstOrDefault(column => SqlNames.Same(column.Name, name))
         ?? throw Invalid($"The view has no column '{name}'.{NearestName.Hint(name, columns.Select(column => column.Name))}");
 
     private static SpecException Invalid(string message) => new("", message, ProblemTypes.InvalidRequest);

@@ -139,8 +139,8 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
         SqlNesting.EnsureStack();
         var resolved = names switch
         {
-            [var prefix, var name] when NameScope.Same(prefix, "alias") => scope.Alias(name)?.Copy(),
-            [var prefix, _, ..] when NameScope.Same(prefix, "main") => ResolveColumn([.. names.Skip(1)], parameters),
+            [var prefix, var name] when SqlNames.Same(prefix, "alias") => scope.Alias(name)?.Copy(),
+            [var prefix, _, ..] when SqlNames.Same(prefix, "main") => ResolveColumn([.. names.Skip(1)], parameters),
             _ => null,
         };
         if (resolved is not null) builder.PreventSplit($"the name {string.Join('.', names)}");

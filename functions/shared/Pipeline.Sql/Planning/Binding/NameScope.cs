@@ -51,13 +51,11 @@ internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyL
     public static IReadOnlyList<string> Unique(IEnumerable<string> names) =>
         [.. ParquetCarrier.WithStoredNames([.. names.Select(name => new ColumnSchema(name, "INTEGER"))]).Select(column => column.Name)];
 
-    public static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
-
     public NamedColumn? Find(string name) => Only(_visible[name], name);
 
-    public NamedColumn? Find(string relation, string name) => Only(_qualified[name].Where(c => Same(c.Relation, relation)), name);
+    public NamedColumn? Find(string relation, string name) => Only(_qualified[name].Where(c => SqlNames.Same(c.Relation, relation)), name);
 
-    public IReadOnlyList<NamedColumn> ColumnsOf(string relation) => [.. qualified.Where(c => Same(c.Relation, relation))];
+    public IReadOnlyList<NamedColumn> ColumnsOf(string relation) => [.. qualified.Where(c => SqlNames.Same(c.Relation, relation))];
 
     private NamedColumn? Only(IEnumerable<NamedColumn> found, string name) => found.ToList() switch
     {

@@ -103,7 +103,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     {
         if (ctes.FirstOrDefault(cte => cte.Name == name) is not { } cte)
         {
-            if (tables.FirstOrDefault(t => NameScope.Same(t.Name, name)) is not { } table)
+            if (tables.FirstOrDefault(t => SqlNames.Same(t.Name, name)) is not { } table)
                 return Unsupported($"the table {name}", PlaceholderQuery());
             // A schema may spell a type otherwise than DuckDB prints it.
             var spelled = table.Columns.Select(column => column.Type).Distinct().ToList();
@@ -218,7 +218,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
                 is var position and >= 0 ? [position] : Unsupported<List<int>>("this ORDER BY of a set operation", []);
     }
 
-    private static int IndexOf(IReadOnlyList<string> names, string name) => names.ToList().FindIndex(own => NameScope.Same(own, name));
+    private static int IndexOf(IReadOnlyList<string> names, string name) => names.ToList().FindIndex(own => SqlNames.Same(own, name));
 
     private IReadOnlyList<PlanColumn?> ByName(BoundQuery side, IReadOnlyList<string> names)
     {

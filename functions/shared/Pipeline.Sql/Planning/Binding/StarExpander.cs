@@ -53,15 +53,15 @@ internal sealed class StarExpander(PlanBuilder builder, NameScope scope)
         var excluded = star.Texts("exclude_list").ToHashSet(StringComparer.OrdinalIgnoreCase);
         return from column in columns
                where !excluded.Contains(column.Name) && !star.Objects("qualified_exclude_list").Any(name => Names(name, column))
-               let replaced = star.Objects("replace_list").FirstOrDefault(entry => NameScope.Same(entry.Text("key"), column.Name))
+               let replaced = star.Objects("replace_list").FirstOrDefault(entry => SqlNames.Same(entry.Text("key"), column.Name))
                let renamed = star.Objects("rename_list").FirstOrDefault(entry => Names(entry.Object("key")!, column))
                let value = structure is null ? TreeBuilder.Column(column.Column.Name) : TreeBuilder.Column(column.Column.Name, column.Name)
                select (replaced?.Object("value")!.Copy() ?? value,
                    (string?)(renamed?.Text("value") ?? replaced?.Text("key") ?? column.Name));
     }
 
-    private static bool Names(JsonObject name, NamedColumn column) => NameScope.Same(name.Text("column"), column.Name)
-        && (name.Text("table").Length == 0 || NameScope.Same(name.Text("table"), column.Relation));
+    private static bool Names(JsonObject name, NamedColumn column) => SqlNames.Same(name.Text("column"), column.Name)
+        && (name.Text("table").Length == 0 || SqlNames.Same(name.Text("table"), column.Relation));
 
     // DuckDB evaluates the pattern, list or lambda.
     private IEnumerable<(JsonObject Tree, string? Name)> Matching(JsonObject selector, string alias)

@@ -74,7 +74,7 @@ internal sealed class PivotRule(Distributor distributor, OpaqueNode node)
         return Compiler.PrintQuery(select);
     }
 
-    private int IndexOf(string name) => Names.ToList().FindIndex(own => NameScope.Same(own, name));
+    private int IndexOf(string name) => Names.ToList().FindIndex(own => SqlNames.Same(own, name));
 
     private SqlExpr Bind(JsonObject tree) => Compiler.Compile(tree.Replace(part => part.IsExpression("COLUMN_REF")
         && part.Texts("column_names") is [var name, ..] path

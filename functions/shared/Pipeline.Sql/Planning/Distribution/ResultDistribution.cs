@@ -64,12 +64,12 @@ internal sealed record ResultDistribution(IReadOnlyList<string> By, IReadOnlyLis
     private static (int Position, string Direction) SortKeyOf(string term, IReadOnlyList<ColumnSchema> result)
     {
         var direction = Array.Find([" ASC", " DESC"], word => term.EndsWith(word, StringComparison.OrdinalIgnoreCase));
-        if (direction is null || result.Any(column => NameScope.Same(column.Name, term))) direction = "";
+        if (direction is null || result.Any(column => SqlNames.Same(column.Name, term))) direction = "";
         return (PositionOf(term[..^direction.Length], result), direction);
     }
 
     private static int PositionOf(string name, IReadOnlyList<ColumnSchema> result) =>
-        result.Index().Where(column => NameScope.Same(column.Item.Name, name)).ToList() switch
+        result.Index().Where(column => SqlNames.Same(column.Item.Name, name)).ToList() switch
         {
             [var only] => only.Index,
             [] => throw new SqlException(SqlErrorKind.Binding,

@@ -43,7 +43,7 @@ internal sealed record GroupedStep(IReadOnlyList<(ScanBlock Groups, DerivedTable
     }
 
     private static bool Reads(JsonObject query, string table) =>
-        query.Everything().Any(node => node.Type() == "BASE_TABLE" && NameScope.Same(node.Text("table_name"), table));
+        query.Everything().Any(node => node.Type() == "BASE_TABLE" && SqlNames.Same(node.Text("table_name"), table));
 
     // The merge that a SELECT reads, if it has one grouping set with keys and reads one relation.
     private static JsonObject? GroupsOf(JsonObject select) =>

@@ -10,7 +10,7 @@ namespace Pipeline.Sql;
 /// <param name="Kind">What the partials are.</param>
 /// <param name="PartialSql">Rows of the large table to one partial.</param>
 /// <param name="MergeSql">
-/// Reads any number of partials as table <paramref name="Name"/> (see <see cref="DuckDbSession.AddPartials"/>) and gives one partial of the same columns. Associative.
+/// Reads any number of partials as table <paramref name="Name"/> (see <see cref="StageInputs"/>) and gives one partial of the same columns. Associative.
 /// Later steps read merged or unmerged partials alike, so merging is optional: it only bounds what the last step reads.
 /// </param>
 /// <param name="Columns">The columns of a partial, with exact types.</param>

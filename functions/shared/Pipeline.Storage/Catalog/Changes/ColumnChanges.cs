@@ -112,7 +112,7 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
             return "the table is clustered by it. Change that first, with ALTER TABLE … CLUSTER BY";
         if (ColumnMapping.IsOn(table.Metadata.Configuration) && !ColumnMapping.IsDroppable(table))
             return "the table has column mapping. Change it with the program that created it";
-        if (NameScope.Same((await RowRetention.FindAsync(store, table.Dataset, ct))?.Column ?? "", column.Name))
+        if (SqlNames.Same((await RowRetention.FindAsync(store, table.Dataset, ct))?.Column ?? "", column.Name))
             return "it tells when rows expire. Remove the dataset's retention first";
         return statement.NewName is null && table.Columns.Count == partitions.Count + 1
             ? "no column would be left for the data files. Drop the table instead" : null;
@@ -126,7 +126,7 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
         column.SqlType is "DOUBLE" or "FLOAT" or "BIGINT" && DuckDbType.Parse(type).Name == "DECIMAL";
 
     private static DeltaColumn? Find(DeltaSnapshot table, string name) =>
-        table.Columns.FirstOrDefault(column => NameScope.Same(column.Name, name));
+        table.Columns.FirstOrDefault(column => SqlNames.Same(column.Name, name));
 
     private static StorageException Taken(DeltaSnapshot table, string name) =>
         new($"Dataset '{table.Dataset}' already has a column '{name}'. Choose another name.");

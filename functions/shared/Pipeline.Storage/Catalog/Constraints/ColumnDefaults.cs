@@ -19,8 +19,8 @@ internal sealed record ColumnDefaults(IReadOnlyList<ColumnDefinition> ForAdded, 
         if (DeltaOperations.IsBackfill(change.Operation)) return new([], await ReadAsync([columns[^1]], ct));
         return new(change is { IsPlainWrite: true, Added.Count: > 0 } ? await ReadAsync(columns, ct, IsMissing) : [], []);
 
-        bool IsMissing(string column) => change.Columns?.Any(own => NameScope.Same(own.Name, column)) == false
-            || change.Added.Any(file => file.Footer?.Columns.Any(own => NameScope.Same(own.Name, column)) == false);
+        bool IsMissing(string column) => change.Columns?.Any(own => SqlNames.Same(own.Name, column)) == false
+            || change.Added.Any(file => file.Footer?.Columns.Any(own => SqlNames.Same(own.Name, column)) == false);
     }
 
     /// <summary>The columns that have a default, once it is known to be safe to run.</summary>

@@ -134,7 +134,7 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
     {
         var footer = file.Footer ?? await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(before.Dataset, file), ct);
         var bytes = footer.RowGroups.SelectMany(group => footer.Columns.Zip(group.Chunks))
-            .Where(chunk => table.Columns.Any(column => NameScope.Same(column.Name, chunk.First.Name)))
+            .Where(chunk => table.Columns.Any(column => SqlNames.Same(column.Name, chunk.First.Name)))
             .Sum(chunk => chunk.Second.CompressedBytes);
         return Math.Clamp((double)bytes / Math.Max(1, file.Size), 1.0 / 16, 1);
     }

@@ -67,7 +67,7 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
             ForeignKeys = _constraints.ForeignKeys?.Select(key => key with { Columns = Renamed(key) }).ToList(),
         };
 
-        List<string> Renamed(TableConstraint key) => [.. key.Columns.Select(own => NameScope.Same(own, column) ? changed.Name : own)];
+        List<string> Renamed(TableConstraint key) => [.. key.Columns.Select(own => SqlNames.Same(own, column) ? changed.Name : own)];
     }
 
     private async Task ApplyAsync(TableEdit edit, CancellationToken ct)
@@ -149,7 +149,7 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
     {
         if (!Has(drop.Name) && !drop.IfExists)
             throw Error(ErrorCodes.UnknownObject, $"Dataset '{dataset}' has no constraint '{drop.Name}'. SHOW CREATE TABLE lists them.");
-        _constraints = _constraints.Without(own => NameScope.Same(own.Name, drop.Name));
+        _constraints = _constraints.Without(own => SqlNames.Same(own.Name, drop.Name));
     }
 
     private async Task SetAsync(SetDefault edit, CancellationToken ct)
@@ -194,7 +194,7 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
         return Enumerable.Range(1, MaxConstraints).Select(number => stem + SqlText.Number(number)).Prepend(stem).First(name => !Has(name));
     }
 
-    private bool Has(string constraint) => _constraints.All.Any(own => NameScope.Same(own.Name, constraint));
+    private bool Has(string constraint) => _constraints.All.Any(own => SqlNames.Same(own.Name, constraint));
 
     private ColumnDefinition Column(string name) => _columns.GetValueOrDefault(name)
         ?? throw Error(ErrorCodes.UnknownColumn, $"Dataset '{dataset}' has no column '{name}'.{NearestName.Hint(name, _columns.Keys)}");

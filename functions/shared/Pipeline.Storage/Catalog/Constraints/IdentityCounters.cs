@@ -52,7 +52,7 @@ internal sealed class IdentityCounters(DatasetCatalog datasets)
 
         var footer = await datasets.Footers.ReadAsync(file.Object, ct);
         var chunks = footer.RowGroups.SelectMany(group => group.Chunks
-            .Where((chunk, i) => NameScope.Same(footer.Columns[i].Name, column.Name) && chunk.Statistics.NullCount != group.Rows));
+            .Where((chunk, i) => SqlNames.Same(footer.Columns[i].Name, column.Name) && chunk.Statistics.NullCount != group.Rows));
         return chunks.Select(chunk => Parse(chunk.Statistics.Max ?? throw new StorageException(
             $"A file of '{table.Name}' has no statistics of the identity column '{column.Name}'. Supply its values.")))
             .DefaultIfEmpty().Max();

@@ -60,7 +60,7 @@ internal sealed partial class PortableCheck(SqlParser parser, IReadOnlyList<Colu
 
     private Term Column(string name)
     {
-        if (columns.FirstOrDefault(own => NameScope.Same(own.Name, name)) is not { } column || !PlainName().IsMatch(name))
+        if (columns.FirstOrDefault(own => SqlNames.Same(own.Name, name)) is not { } column || !PlainName().IsMatch(name))
             return Term.None;
         return new Term($"`{column.Name}`", DuckDbType.Parse(column.Type).Name switch
         {

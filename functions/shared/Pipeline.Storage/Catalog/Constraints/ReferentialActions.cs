@@ -87,8 +87,8 @@ internal sealed class ReferentialActions(DatasetCatalog datasets, DeltaSnapshot 
         async Task<bool> MeansTableAsync(ForeignReference reference, string from)
         {
             var named = SchemaNames.Join(reference.Schema ?? SchemaNames.PrefixOf(from), reference.Table);
-            return NameScope.Same(named, table.Dataset) || (reference.Schema is null
-                && NameScope.Same(reference.Table, SchemaNames.WithoutPrefix(table.Dataset))
+            return SqlNames.Same(named, table.Dataset) || (reference.Schema is null
+                && SqlNames.Same(reference.Table, SchemaNames.WithoutPrefix(table.Dataset))
                 && await relations.Names.ResolveAsync(named, ct) is null);
         }
     }

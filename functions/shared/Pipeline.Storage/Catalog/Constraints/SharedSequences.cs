@@ -10,7 +10,7 @@ internal sealed class SharedSequences(DatasetCatalog datasets)
 {
     /// <summary>The sequence of a column, as a dataset is named; null if it has none, or one that is named after it.</summary>
     public static string? NamedBy(string table, string column, string? value) =>
-        Of(table, value) is { } name && !NameScope.Same(SchemaNames.WithoutPrefix(name), $"{SchemaNames.WithoutPrefix(table)}_{column}_seq")
+        Of(table, value) is { } name && !SqlNames.Same(SchemaNames.WithoutPrefix(name), $"{SchemaNames.WithoutPrefix(table)}_{column}_seq")
             ? name : null;
 
     /// <exception cref="StorageException">Another column has the sequence of this one.</exception>

@@ -253,7 +253,7 @@ internal sealed partial class LoadOptions
     private LoadPolicy? Policy(string name, params LoadPolicy[] choices)
     {
         if (!Values.TryGetValue(name, out var value)) return null;
-        return choices.Cast<LoadPolicy?>().FirstOrDefault(choice => NameScope.Same($"{choice}", value))
+        return choices.Cast<LoadPolicy?>().FirstOrDefault(choice => SqlNames.Same($"{choice}", value))
             ?? throw Invalid(name, $"Use '{string.Join("' or '", choices).ToLowerInvariant()}'.");
     }
 

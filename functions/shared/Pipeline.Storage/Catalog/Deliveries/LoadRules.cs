@@ -114,7 +114,7 @@ internal sealed class LoadRules(string dataset, DeltaSnapshot? table, DateTimeOf
             var values = old is { Layout: null, Version: null or FileRecord.EarlierVersion }
                 ? [_options.Values.GetValueOrDefault(rule.Option)]
                 : (old.Layout ?? []).Where(one => one.Option == rule.Option).Select(one => (string?)one.Value);
-            if (values.FirstOrDefault(value => value is not null && !NameScope.Same(value, rule.Value)) is not { } earlier) continue;
+            if (values.FirstOrDefault(value => value is not null && !SqlNames.Same(value, rule.Value)) is not { } earlier) continue;
             throw Rejected(correction, $"corrects a file that was read with {rule with { Value = earlier }}, but the rule is now {rule}, "
                 + "and its values fit both. Upload it with the option that is right for it, or if the rule is, "
                 + "delete the earlier file with its rows and deliver this one again.");

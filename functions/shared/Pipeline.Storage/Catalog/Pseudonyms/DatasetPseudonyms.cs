@@ -80,7 +80,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
         using var folder = TaskFolder.Create();
         var local = await store.DownloadAsync(file.Container, file.Path, folder.File("original.parquet"), ct);
         var known = (await FooterReader.ReadAsync(local, file.Path, ct)).Columns;
-        var there = columns.Where(c => known.Any(k => NameScope.Same(k.Name, c))).ToList();
+        var there = columns.Where(c => known.Any(k => SqlNames.Same(k.Name, c))).ToList();
         await using var replaced = PortableFile.OpenRead(await ReplaceAsync(local, file.Path, there, folder, ct));
         return await store.WriteAsync(file.Container, target, replaced, WriteCondition.None, ct);
     }
@@ -158,7 +158,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     /// <summary>Makes sure that a file or dataset has a column whose values can become pseudonyms.</summary>
     internal static void Check(string column, string name, IReadOnlyList<DatasetColumn> known)
     {
-        if (known.FirstOrDefault(c => NameScope.Same(c.Name, column)) is not { } found)
+        if (known.FirstOrDefault(c => SqlNames.Same(c.Name, column)) is not { } found)
             throw new SchemaMismatchException($"'{name}' has no column '{column}' to pseudonymise.{NearestName.Hint(column, known.Select(c => c.Name))} Rename the column, or change which columns are pseudonymised.");
         if (TextOf(found.Type, "") is null)
             throw new SchemaMismatchException($"Column '{found.Name}' of '{name}' is {found.Type}. Only strings, numbers, dates, times, booleans and UUIDs can be pseudonymised: split it into separate columns.");

@@ -26,7 +26,7 @@ public sealed class PseudonymRewriter(
             var snapshot = DatasetCatalog.SnapshotOf(table);
             if (!table.IsOfPipeline)
                 throw new IncompatibleColumnsException($"Dataset '{dataset}' was created by another program, so its old versions cannot be removed. Write its rows to a new dataset with a job, pseudonymise that, and delete this one.");
-            columns = [.. columns.Select(c => snapshot.Columns.FirstOrDefault(k => NameScope.Same(k.Name, c))?.Name ?? c)];
+            columns = [.. columns.Select(c => snapshot.Columns.FirstOrDefault(k => SqlNames.Same(k.Name, c))?.Name ?? c)];
             foreach (var column in columns)
             {
                 DatasetPseudonyms.Check(column, dataset, snapshot.Columns);

@@ -24,7 +24,7 @@ internal sealed class SchemaFiles(IObjectStore store, DeltaLog? log = null)
     public async Task<StoredSchema?> FindAsync(string name, CancellationToken ct)
     {
         if (!IsName(name)) return null;
-        return (await StagedAsync(ct)).LastOrDefault(one => NameScope.Same(one.Name, name)) is { } staged ? staged.After
+        return (await StagedAsync(ct)).LastOrDefault(one => SqlNames.Same(one.Name, name)) is { } staged ? staged.After
             : (await store.FindJsonAsync<StoredSchema>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct))?.Value;
     }
 

@@ -59,7 +59,7 @@ internal static class Clustering
     // As the table spells them.
     private static List<string> Valid(IReadOnlyList<string> names, IReadOnlyList<DeltaColumn> columns, IReadOnlyList<string> partitions) =>
         Obstacle(names, columns, partitions) is not null ? []
-            : [.. names.Select(name => columns.First(column => NameScope.Same(column.Name, name)).Name)];
+            : [.. names.Select(name => columns.First(column => SqlNames.Same(column.Name, name)).Name)];
 
     private static List<string> Read(IReadOnlyDictionary<string, string?> settings) =>
         [.. ForeignJson.TryParse<List<string?>>(settings.GetValueOrDefault(Setting), null)?.OfType<string>() ?? []];
@@ -69,9 +69,9 @@ internal static class Clustering
         if (names.Count > MaxColumns) return $"name at most {MaxColumns} columns. Only the first few help to prune files.";
         foreach (var name in names)
         {
-            if (columns.FirstOrDefault(column => NameScope.Same(column.Name, name)) is not { } found)
+            if (columns.FirstOrDefault(column => SqlNames.Same(column.Name, name)) is not { } found)
                 return $"it has no column '{name}'.{NearestName.Hint(name, columns.Select(column => column.Name))}";
-            if (names.Count(other => NameScope.Same(other, name)) > 1) return $"'{name}' is named twice.";
+            if (names.Count(other => SqlNames.Same(other, name)) > 1) return $"'{name}' is named twice.";
             if (partitions.Contains(name, StringComparer.OrdinalIgnoreCase))
                 return $"it is partitioned by '{name}' already. Name other columns.";
             if (DuckDbType.Parse(found.SqlType) is { Children.Count: > 0 } or { Name: "BLOB" })

@@ -43,7 +43,7 @@ internal sealed class FileSchema
     /// <summary>The items of a SELECT for the <see cref="Defaults"/> that a file lacks.</summary>
     public List<string> DefaultsFor(ParquetFooter footer) =>
     [
-        .. Defaults.Where(column => _byName.ContainsKey(column.Name) && !footer.Columns.Any(own => NameScope.Same(own.Name, column.Name)))
+        .. Defaults.Where(column => _byName.ContainsKey(column.Name) && !footer.Columns.Any(own => SqlNames.Same(own.Name, column.Name)))
             .Select(column => $"{StoredExpression.AsType(column.Default!, column.Type)} AS {SqlText.Name(column.Name)}"),
     ];
 
@@ -51,7 +51,7 @@ internal sealed class FileSchema
     public bool Accepts(IEnumerable<ColumnSchema> columns) => columns.All(column => Accepts(column.Name, column.Type));
 
     // Other engines match names by case.
-    private bool Accepts(string name, string type) => !NameScope.Same(name, Removal?.Column ?? "")
+    private bool Accepts(string name, string type) => !SqlNames.Same(name, Removal?.Column ?? "")
         && (!_byName.TryGetValue(name, out var column)
             || (column.Name == name
                 && (column.Type == type || DeltaTypes.AreEqual(DuckDbType.Parse(column.Type), DuckDbType.Parse(type)))));

@@ -152,7 +152,7 @@ internal sealed class RecycleBin(DatasetCatalog datasets, TimeProvider time)
 
     private async Task<List<string>> ListAsync(string? name, CancellationToken ct) =>
         (await _store.ListFoldersAsync(Container, DroppedNames.Prefix, ct))
-        .FindAll(dataset => DroppedNames.Contains(dataset) && (name is null || NameScope.Same(SchemaNames.WithoutPrefix(dataset), name)));
+        .FindAll(dataset => DroppedNames.Contains(dataset) && (name is null || SqlNames.Same(SchemaNames.WithoutPrefix(dataset), name)));
 
     private async Task<DroppedEntry?> ReadEntryAsync(string dataset, CancellationToken ct) =>
         await _store.FindJsonAsync<DroppedEntry>(Container, EntryOf(dataset), JsonSerializerOptions.Web, ct) is var (entry, _)

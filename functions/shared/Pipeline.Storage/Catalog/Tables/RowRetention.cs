@@ -23,7 +23,7 @@ internal sealed record RowRetention(string Column, TimeSpan Keep)
     {
         var lost = Times(table.Columns).Except(Times(columns), StringComparer.OrdinalIgnoreCase).ToList();
         if (lost.Count == 0 || await FindAsync(store, table.Dataset, ct) is not { } retention) return;
-        if (lost.Exists(name => NameScope.Same(name, retention.Column)))
+        if (lost.Exists(name => SqlNames.Same(name, retention.Column)))
         {
             throw new IncompatibleColumnsException($"Cannot replace dataset '{table.Dataset}': its column '{retention.Column}' tells when "
                 + "rows expire. Keep it as a DATE or TIMESTAMP, or remove the dataset's retention first.");

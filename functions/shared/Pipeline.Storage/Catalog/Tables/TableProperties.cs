@@ -24,7 +24,7 @@ internal static class TableProperties
             };
         }
 
-        var name = Array.Find(s_ofRetention, known => NameScope.Same(known, option.Name))
+        var name = Array.Find(s_ofRetention, known => SqlNames.Same(known, option.Name))
             ?? throw new StorageException($"The table property '{option.Name}' is not supported. The properties are {Names}.")
             {
                 Code = ErrorCodes.NotSupported,
@@ -40,7 +40,7 @@ internal static class TableProperties
         foreach (var (option, value) in changes?.AsEnumerable() ?? [])
         {
             var name = option == SetOption.Closed ? ClosedTable.Setting
-                : Array.Find(s_ofRetention, known => NameScope.Same(known, option)) ?? SetOption.LoadPrefix + option;
+                : Array.Find(s_ofRetention, known => SqlNames.Same(known, option)) ?? SetOption.LoadPrefix + option;
             if (value is null) properties.Remove(name);
             else properties[name] = value;
         }

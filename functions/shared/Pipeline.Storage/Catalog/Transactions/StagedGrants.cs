@@ -62,7 +62,7 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
         if (ChangesOfSchema(record, statement) is [.., { After: null }]) return ([statement], null);
         foreach (var drop in record.Commits.Skip(grant.Position).Where(commit => commit.Effect == StagedEffect.Drops))
         {
-            if (statement.On.Type != SecurableType.Table || !NameScope.Same(drop.Table, statement.On.Name)) continue;
+            if (statement.On.Type != SecurableType.Table || !SqlNames.Same(drop.Table, statement.On.Name)) continue;
             former.Add(statement);
             if (record.Commits.FirstOrDefault(commit => commit.Job == drop.Job && commit.Origin is not null) is not { } renamed)
                 return (former, null);
@@ -73,7 +73,7 @@ internal sealed class StagedGrants(DatasetCatalog catalog)
     }
 
     private static List<StagedSchema> ChangesOfSchema(TransactionRecord record, AccessStatement statement) =>
-        [.. record.Schemas.Where(one => statement.On.Type == SecurableType.Schema && NameScope.Same(one.Name, statement.On.Name))];
+        [.. record.Schemas.Where(one => statement.On.Type == SecurableType.Schema && SqlNames.Same(one.Name, statement.On.Name))];
 
     private async Task<IReadOnlyList<string>> RestrictAsync(
         TransactionRecord record, AccessStatement statement, string job, CancellationToken ct)

@@ -63,7 +63,7 @@ internal sealed class StagedSchemas(DatasetCatalog catalog, TransactionRecord re
     private async Task<bool> HasOtherMembersAsync(string schema, CancellationToken ct)
     {
         var names = (await catalog.Relations.ListNamesAsync("", ct))
-            .FindAll(name => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", schema) && record.Find(name) is null);
+            .FindAll(name => SqlNames.Same(SchemaNames.PrefixOf(name) ?? "", schema) && record.Find(name) is null);
         return await catalog.Relations.ListAsync(names, ct) is not [];
     }
 }

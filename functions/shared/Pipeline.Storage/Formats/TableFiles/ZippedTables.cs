@@ -53,7 +53,7 @@ internal static class ZippedTables
         return target;
 
         ColumnSchema WithOriginalType(ColumnSchema column) => tables
-            .SelectMany(table => table.Footer.Columns.Where(own => NameScope.Same(own.Name, column.Name)).Select(table.Footer.OriginalType))
+            .SelectMany(table => table.Footer.Columns.Where(own => SqlNames.Same(own.Name, column.Name)).Select(table.Footer.OriginalType))
             .Distinct().ToList() is [var type] ? column with { Type = type } : column;
     }
 

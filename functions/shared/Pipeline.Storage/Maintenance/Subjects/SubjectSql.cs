@@ -62,14 +62,14 @@ internal sealed partial record SubjectSql(string Condition, IReadOnlyList<Column
 
     private static (ColumnSchema Column, string Expression, DuckDbType Type)? Find(string name, IReadOnlyList<ColumnSchema> columns)
     {
-        if (columns.FirstOrDefault(c => NameScope.Same(c.Name, name)) is { } whole)
+        if (columns.FirstOrDefault(c => SqlNames.Same(c.Name, name)) is { } whole)
             return (whole, SqlText.Name(whole.Name), DuckDbType.Parse(whole.Type));
         var path = name.Split('.');
-        if (path.Length < 2 || columns.FirstOrDefault(c => NameScope.Same(c.Name, path[0])) is not { } column) return null;
+        if (path.Length < 2 || columns.FirstOrDefault(c => SqlNames.Same(c.Name, path[0])) is not { } column) return null;
         var (expression, type) = (SqlText.Name(column.Name), DuckDbType.Parse(column.Type));
         foreach (var step in path[1..])
         {
-            if (type.Name != "STRUCT" || type.Children.FirstOrDefault(c => NameScope.Same(c.Field!, step))
+            if (type.Name != "STRUCT" || type.Children.FirstOrDefault(c => SqlNames.Same(c.Field!, step))
                 is not { Field: { } field, Type: { } inner }) return null;
             (expression, type) = ($"struct_extract({expression}, {SqlText.Literal(field)})", inner);
         }

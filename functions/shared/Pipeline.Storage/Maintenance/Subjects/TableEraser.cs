@@ -315,7 +315,7 @@ internal sealed class TableEraser(
                 filter, [.. files.Select(file => Statistics(file.Stats, sql!, schema.PartitionColumns, PartitionOf(file)))], ct);
 
         static bool IsIn(SubjectKey key, ColumnSchema column) =>
-            NameScope.Same(key.Column, column.Name) || NameScope.Same(key.Column.Split('.')[0], column.Name);
+            SqlNames.Same(key.Column, column.Name) || SqlNames.Same(key.Column.Split('.')[0], column.Name);
     }
 
     // A column may have been dropped and added again with a type that cannot hold the value.
