@@ -1,44 +1,54 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
-using Pipeline.Storage;
 
 namespace Pipeline.Tests.Architecture;
 
 /// <summary>Within a project, the compiler does not tell folders apart. These tests do.</summary>
 public partial class LayerTests
 {
-    private const string Storage = "functions/shared/Pipeline.Storage/";
-
-    private static readonly string[] s_layers = ["Objects", "Formats", "Log", "Catalog", "Loading", "Maintenance", "StorageServices.cs"];
-
-    [Fact]
-    public void Storage_EachFile_IsInALayer() =>
-        Assert.All(FilesIn(Storage), file => Assert.Contains(file.Split('/')[0], s_layers));
-
-    [Fact]
-    public void Storage_Layer_UsesNoHigherOne()
+    // The layers of each project, lowest first.
+    private static readonly Dictionary<string, string[]> s_layers = new()
     {
-        var layers = (from file in FilesIn(Storage)
-                      from Match declaration in TypeDeclaration().Matches(Repository.Read(Storage + file))
-                      select (Type: declaration.Groups[1].Value, Layer: Array.IndexOf(s_layers, file.Split('/')[0])))
+        ["shared/Pipeline.Sql"] = ["Types", "Engine", "Planning", "Statements", "Streaming", "QueryPlanner.cs"],
+        ["shared/Pipeline.Storage"] = ["Objects", "Formats", "Log", "Catalog", "Loading", "Maintenance", "StorageServices.cs"],
+        ["shared/Pipeline.Jobs"] = ["Hosting", "Execution", "Lifecycle", "Automation", "Runners", "Api", "JobServices.cs"],
+        ["scenarios/Pipeline.Training"] = ["Networks", "Inputs", "Models", "Learning", "Execution", "Api"],
+        ["scenarios/Pipeline.Grid"] = ["Spec", "State", "Scheduling", "Protocol", "Shards", "Execution", "Api"],
+    };
+
+    public static TheoryData<string> Projects => [.. s_layers.Keys];
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Project_Folders_AreItsLayers(string project) =>
+        Assert.Equal(s_layers[project].Order(), FilesIn($"functions/{project}/").Select(file => file.Split('/')[0]).Distinct().Order());
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Layer_OfAProject_UsesNoHigherOne(string project)
+    {
+        var (folder, names) = ($"functions/{project}/", s_layers[project]);
+        var layers = (from file in FilesIn(folder)
+                      from Match declaration in TypeDeclaration().Matches(Repository.Read(folder + file))
+                      select (Type: declaration.Groups[1].Value, Layer: Array.IndexOf(names, file.Split('/')[0])))
             .DistinctBy(one => one.Type).ToDictionary();
-        var assembly = typeof(IObjectStore).Assembly;
+        var assembly = Assembly.Load(Path.GetFileName(project));
 
         var uses = (from type in assembly.GetTypes()
                     from used in TypeReferences.Of(type)
                     where used.Assembly == assembly && layers.ContainsKey(NameOf(type)) && layers.ContainsKey(NameOf(used))
                     select (User: NameOf(type), Used: NameOf(used))).ToHashSet();
 
-        Assert.Contains((nameof(TableCommitter), nameof(DeltaLog)), uses);
+        Assert.Contains(uses, use => layers[use.Used] < layers[use.User]);
         var upwards = uses.Where(use => layers[use.Used] > layers[use.User])
-            .Select(use => $"{use.User} ({s_layers[layers[use.User]]}) uses {use.Used} ({s_layers[layers[use.Used]]})");
+            .Select(use => $"{use.User} ({names[layers[use.User]]}) uses {use.Used} ({names[layers[use.Used]]})");
         Assert.True(!upwards.Any(), string.Join('\n', upwards));
     }
 
-    [Theory]
-    [InlineData("shared/Pipeline.Jobs", "JobServices.cs")]
-    [InlineData("scenarios/Pipeline.Batch", "BatchOrchestrator.cs", "BatchServices.cs")]
-    public void Project_AtItsTop_HasOnlyItsOrchestratorAndRegistration(string project, params string[] allowed) =>
-        Assert.Equal(allowed, FilesIn($"functions/{project}/").Where(file => !file.Contains('/')).Order());
+    [Fact]
+    public void Batch_AtItsTop_HasOnlyItsOrchestratorAndRegistration() => Assert.Equal(
+        ["BatchOrchestrator.cs", "BatchServices.cs"],
+        FilesIn("functions/scenarios/Pipeline.Batch/").Where(file => !file.Contains('/')).Order());
 
     private static IEnumerable<string> FilesIn(string folder) =>
         Repository.Files(".cs").Where(file => file.StartsWith(folder, StringComparison.Ordinal)).Select(file => file[folder.Length..]);
