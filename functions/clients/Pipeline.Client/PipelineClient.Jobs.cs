@@ -75,7 +75,7 @@ public partial class PipelineClient
     public Task SaveResultAsync(string id, ResultFormat format, Stream target, bool forExcel = false, int? top = null, CancellationToken cancellationToken = default) =>
         SaveResultAsync(id, format, target, forExcel, top, _ => throw NotCompleted(id), cancellationToken);
 
-    /// <summary>The same, with a receiver of the warnings that come with an incomplete result.</summary>
+    /// <summary>Saves a job's result, and reports the warnings that come with an incomplete one.</summary>
     internal Task SaveResultAsync(
         string id, ResultFormat format, Stream target, bool forExcel, int? top, Action<string> onWarning,
         CancellationToken cancellationToken) =>
@@ -98,7 +98,7 @@ public partial class PipelineClient
         CancellationToken cancellationToken = default) =>
         SaveQueryAsync(query, format, target, forExcel, top, _ => { }, cancellationToken);
 
-    /// <summary>The same, with a receiver of the query's warnings.</summary>
+    /// <summary>Saves a query's rows, and reports its warnings.</summary>
     internal Task<JobAccepted?> SaveQueryAsync(
         ReadOnlyMemory<byte> query, ResultFormat format, Stream target, bool forExcel, int? top, Action<string> onWarning,
         CancellationToken cancellationToken) =>

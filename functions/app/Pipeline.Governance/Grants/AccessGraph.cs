@@ -51,7 +51,7 @@ internal sealed class AccessGraph(
     /// <summary>What has a name now.</summary>
     public Task<AccessNode> GetAsync(string subject) => ResolveAsync(SourceRef.Current(subject));
 
-    /// <summary>The same with the sources of all its versions.</summary>
+    /// <summary>What has a name now, with the sources of all its versions.</summary>
     public async Task<AccessNode> GetAllVersionsAsync(string subject) =>
         _current.GetValueOrDefault(subject) ?? _current.GetOrAdd(subject, await ReadAsync(subject));
 

@@ -200,7 +200,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
     /// <param name="writer">Where to.</param>
     public void WriteFunctions(TextWriter writer) => WriteFunctions(writer, showKey: true, listsFunctions: true);
 
-    /// <summary>The same, with new keys only if <paramref name="showKey"/> is set.</summary>
+    /// <summary>Writes what is hosted, with new keys only if <paramref name="showKey"/> is set.</summary>
     internal void WriteFunctions(TextWriter writer, bool showKey, bool listsFunctions)
     {
         ArgumentNullException.ThrowIfNull(writer);

@@ -34,7 +34,7 @@ public sealed record BatchPlan(
     /// <summary>The stages before the final task, each after those that it reads; none where the query is not split.</summary>
     public IReadOnlyList<BatchStage> Stages { get => _stages; init => _stages = [.. value.Select(Stage.Read)]; }
 
-    /// <summary>The same, with their types.</summary>
+    /// <summary>The stages, with their types.</summary>
     internal IReadOnlyList<Stage> Graph => _stages;
 
     /// <summary>The stage of a task.</summary>
@@ -134,7 +134,7 @@ public sealed record BatchPlan(
     /// <summary>The columns of the result's files: those of its function, or the query's and the model's.</summary>
     internal IReadOnlyList<ColumnSchema> Written() => Apply?.Columns ?? Score?.ApplyTo(ResultColumns) ?? ResultColumns;
 
-    /// <summary>The same as they are stored. What goes on to a dataset has the types that other programs read in one.</summary>
+    /// <summary>The result's columns as they are stored. For a dataset, they have the types that other programs read.</summary>
     internal IReadOnlyList<ColumnSchema> Stored() =>
         Output is null ? ParquetCarrier.StoredColumns(Written()) : DeltaTypes.StoredColumns(Written());
 

@@ -123,7 +123,7 @@ internal sealed class QueryLowering(
         }
     }
 
-    /// <summary>The same for a caller that places the errors itself.</summary>
+    /// <summary>Does the work of <see cref="ResolveAsync"/> for a caller that places the errors itself.</summary>
     /// <remarks>Each step prints the query again, and the lines of that text are not the user's.</remarks>
     public async Task<LoweredQuery> SubstituteAsync(LoweredQuery query, CancellationToken ct)
     {

@@ -46,7 +46,7 @@ public sealed class BatchTaskRunner
     public async Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken) =>
         (await DecideAsync(plan, stage, cancellationToken)).Tasks;
 
-    /// <summary>The same, which may find that its shuffles need a second level first.</summary>
+    /// <summary>Lays out a stage, and may find that its shuffles need a second level first.</summary>
     internal async Task<StageLayout> DecideAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
     {
         var publisher = PublisherOf(stage.JobRun);
@@ -107,7 +107,7 @@ public sealed class BatchTaskRunner
     public Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>
         RunFinalTaskAsync(plan, run, null, cancellationToken);
 
-    /// <summary>The same in the activity that has just stored the plan.</summary>
+    /// <summary>Runs the final task, perhaps in the activity that has just stored the plan.</summary>
     internal Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken cancellationToken) =>
         _final(first is null ? PublisherOf(run) : _publisher.In(first.Resolved.Transaction)).RunAsync(plan, run, first, cancellationToken);
 

@@ -67,7 +67,7 @@ internal sealed record StreamDefinition(
     [JsonInclude]
     internal DeliveredResult? Delivered { get; init; }
 
-    /// <summary>The same for a stream that follows the watermark of a view; null if no generation has read a new snapshot.</summary>
+    /// <summary>What the sinks have of a stream that follows a view's watermark; null if no generation has read a new snapshot.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal DeliveredRows? DeliveredRows { get; init; }
 

@@ -137,7 +137,7 @@ internal sealed class StreamQuery
         return new StreamQuery(Sql, Sources, References, plan) { IsAlwaysShuffled = isSeeded };
     }
 
-    /// <summary>The same with the function that its <see cref="ProcessPlan"/> calls.</summary>
+    /// <summary>This query with the function that its <see cref="ProcessPlan"/> calls.</summary>
     /// <exception cref="SqlException">The query lacks one of its inputs.</exception>
     internal StreamQuery Calling(ProcessFunction function)
     {
@@ -147,7 +147,7 @@ internal sealed class StreamQuery
             : new StreamQuery(Sql, Sources, References, Plan with { Result = function.Outputs }) { Function = function };
     }
 
-    /// <summary>The same with all states in one partition.</summary>
+    /// <summary>This query with all states in one partition.</summary>
     internal StreamQuery InOnePartition() => new(Sql, Sources, References, (StatePlan)Plan with { State = State!.PartitionedBy([]) });
 
     /// <summary>Whether its states mean the same as those of another query, wherever they are.</summary>

@@ -27,6 +27,6 @@ internal sealed record StreamSource(string Hub, IReadOnlyList<EventColumnSchema>
     /// <summary>The table as queries see it.</summary>
     internal TableSchema ToTable() => new(Name, [.. AllColumns.Select(c => c.ToColumn())]);
 
-    /// <summary>The same, with what the planner knows of its events.</summary>
+    /// <summary>The source as a table, with what the planner knows of its events.</summary>
     internal EventTable ToEventTable() => new(ToTable(), Hub, TimeColumn) { Rules = Rules };
 }

@@ -208,7 +208,7 @@ internal sealed class StreamTask : IDisposable
     public async Task<long> ApplyPartialsAsync(ReadOnlyMemory<byte> parquet, int source, CancellationToken cancellationToken) =>
         (await MergePartialsAsync(parquet, source, cancellationToken)).LeftOut;
 
-    /// <summary>The same, and says which rows have come after some of their windows were forgotten.</summary>
+    /// <summary>Merges partial results, and returns the rows that have come after some of their windows had expired.</summary>
     internal async Task<BehindHorizon> MergePartialsAsync(ReadOnlyMemory<byte> parquet, int source, CancellationToken cancellationToken)
     {
         _unmeasuredBytes += parquet.Length;

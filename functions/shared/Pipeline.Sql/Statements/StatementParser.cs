@@ -25,7 +25,7 @@ internal sealed class StatementParser(SqlTokens tokens)
         return CopyStatement.Parse(sql, tokens) ?? Classify(tokens);
     }
 
-    /// <summary>The same for a caller that needs the <see cref="SqlTokens.Tables"/>. COPY TO and EXPLAIN count as their queries.</summary>
+    /// <summary>Classifies tokens, which then have their <see cref="SqlTokens.Tables"/>. COPY TO and EXPLAIN count as queries.</summary>
     /// <inheritdoc cref="Classify(string, int)" path="/exception"/>
     public static SqlStatement Classify(SqlTokens tokens) =>
         ShowTables.Parse(tokens) ?? ShowCreate.Parse(tokens) ?? new AccessParser(tokens).Show() ?? Write(tokens)

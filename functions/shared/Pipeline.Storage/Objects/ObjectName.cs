@@ -40,7 +40,7 @@ internal static class ObjectName
     /// <exception cref="InvalidObjectNameException">It is no such path; the message says what is wrong with it.</exception>
     public static void CheckPath(string path) => CheckPath(path, allowsColons: false);
 
-    /// <summary>The same, but the keys that other programs wrote behind a connection may have colons, as times do.</summary>
+    /// <summary>Checks a path. The keys that other programs wrote behind a connection may have colons, as times do.</summary>
     internal static void CheckPath(string path, bool allowsColons)
     {
         ArgumentNullException.ThrowIfNull(path);

@@ -22,13 +22,13 @@ internal sealed record StoredUsers(string Salt, IReadOnlyList<StoredUser> Users)
     /// <summary>Somebody by name, without regard to case; null where there is nobody.</summary>
     public StoredUser? Find(string name) => Users.FirstOrDefault(user => user.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>The same with somebody added or changed.</summary>
+    /// <summary>The list with a user added or changed.</summary>
     public StoredUsers With(StoredUser user) => this with { Users = [.. Without(user.Name).Users.Append(user).OrderBy(one => one.Name, StringComparer.OrdinalIgnoreCase)] };
 
-    /// <summary>The same without somebody.</summary>
+    /// <summary>The list without a user.</summary>
     public StoredUsers Without(string name) => this with { Users = [.. Users.Where(user => !user.Name.Equals(name, StringComparison.OrdinalIgnoreCase))] };
 
-    /// <summary>The same after a user's removal.</summary>
+    /// <summary>The list after a user's removal, which records the name and the keys.</summary>
     public StoredUsers Remove(StoredUser user) => Without(user.Name) with
     {
         RemovedKeys = [.. user.Keys.Select(key => new RemovedKey(key.Hash, user.Name)).Concat(RemovedKeys ?? []).Take(MaxRemovedKeys)],

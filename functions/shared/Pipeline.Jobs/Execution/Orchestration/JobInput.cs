@@ -25,6 +25,6 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
 
     internal JobShare? Share => JobSlots.ShareOf(FirstWindow > 0, Id, Owner, Priority);
 
-    /// <summary>The same for an orchestration. The task hub's restart copies the input to another run.</summary>
+    /// <summary>Whether an orchestration adopts a request's attempt. The task hub's restart copies the input to another run.</summary>
     internal bool IsInlineIn(string instanceId) => IsInline && RunSeed is not null && instanceId == Id;
 }

@@ -58,7 +58,7 @@ internal sealed partial class SqlTokens
         return spans;
     }
 
-    /// <summary>The same with the final semicolons. An unterminated string or comment runs to the end.</summary>
+    /// <summary>Where the tokens are, with the final semicolons. An unterminated string or comment runs to the end.</summary>
     public static IEnumerable<(int Start, int End)> Scan(string sql)
     {
         for (var start = SkipBlanks(sql, 0); start < sql.Length;)

@@ -54,7 +54,7 @@ internal sealed partial class PackedColumn
     /// <summary>The SQL of the expression that a string stands for, in the common type of all.</summary>
     public string Unpack(string value) => _shapes.Count == 0 ? "NULL" : $"CASE {string.Join(' ', Branches(value))} END";
 
-    /// <summary>The same as a struct with a field for each shape, so that each keeps its type.</summary>
+    /// <summary>Unpacks a string as a struct with a field for each shape, so that each keeps its type.</summary>
     public string UnpackApart(string value) =>
         $"{{{string.Join(", ", Branches(value).Select((branch, i) => $"{InsertedColumn.Field(i)}: CASE {branch} END"))}}}";
 

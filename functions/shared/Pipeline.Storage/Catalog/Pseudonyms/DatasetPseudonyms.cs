@@ -85,7 +85,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
         return await store.WriteAsync(file.Container, target, replaced, WriteCondition.None, ct);
     }
 
-    /// <summary>The same for a delivered file, which must have all the columns. The new file's footer identifies the original.</summary>
+    /// <summary>Pseudonymises a delivered file, which must have all the columns. The new footer identifies the original.</summary>
     internal async Task<ObjectInfo> ReplaceDeliveryAsync(
         ObjectInfo file, string target, IReadOnlyList<string> columns, CancellationToken ct)
     {

@@ -59,7 +59,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
     /// <exception cref="DataPolicyException">Its policy does not allow reading it here.</exception>
     public Task<Relation> FindAsync(string name, CancellationToken ct) => OnceAsync(name, nameof(Relation), () => ReadAsync(name, ct));
 
-    /// <summary>The same for a list, where one relation that cannot be read must not hide the others.</summary>
+    /// <summary>Resolves a name for a list, where one relation that cannot be read must not hide the others.</summary>
     public async Task<Relation> FindOrUnreadableAsync(string name, CancellationToken ct)
     {
         try
@@ -119,7 +119,7 @@ internal sealed class RelationCatalog(IObjectStore store, DeltaLog log)
         await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>The same for a statement that has been admitted, which also reads the logs and definitions that are not cached.</summary>
+    /// <summary>Probes the names of an admitted statement, and reads the logs and definitions that are not cached.</summary>
     public async Task ResolveAsync(IReadOnlyList<string> read, IEnumerable<string> written, CancellationToken ct)
     {
         if (Answers is null) return;

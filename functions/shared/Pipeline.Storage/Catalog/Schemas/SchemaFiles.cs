@@ -48,7 +48,7 @@ internal sealed class SchemaFiles(IObjectStore store, DeltaLog? log = null)
     public async Task<string?> SchemaOfAsync(string dataset, CancellationToken ct) =>
         SchemaNames.PrefixOf(dataset) is { } prefix && !SchemaNames.IsPublic(prefix) ? (await FindAsync(prefix, ct))?.Name : null;
 
-    /// <summary>The same for several datasets. It reads each of their schemas once, and no other.</summary>
+    /// <summary>The schemas of several datasets. It reads each of their schemas once, and no other.</summary>
     public async Task<Func<string, string?>> ReadMembershipAsync(IEnumerable<string> datasets, CancellationToken ct)
     {
         var samples = datasets.DistinctBy(SchemaNames.PrefixOf, StringComparer.OrdinalIgnoreCase).ToList();

@@ -75,7 +75,7 @@ internal static class TableFile
         }
     }
 
-    /// <summary>The same for a file that is not compressed.</summary>
+    /// <summary>Converts a file that is not compressed.</summary>
     public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
         (string File, string Name) unpacked, ReadContext context, TaskFolder folder, CancellationToken ct)
     {

@@ -37,7 +37,7 @@ internal sealed record DataFlow(string By, string? JobId, DataUse? Use)
         Enter(Of(use));
     }
 
-    /// <summary>The same for work that comes back to it again and again.</summary>
+    /// <summary>Enters a flow that was made before, for work that returns to it often.</summary>
     internal static void Enter(DataFlow? flow) => s_current.Value = flow;
 
     /// <summary>The flow of a use of data.</summary>
