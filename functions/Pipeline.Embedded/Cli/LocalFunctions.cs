@@ -15,6 +15,8 @@ using Pipeline.Commands;
 using Pipeline.Embedded.Hosting;
 using Pipeline.Governance;
 using Pipeline.Jobs;
+using Pipeline.Migrations;
+using Pipeline.Storage;
 using Pipeline.Uploads;
 
 namespace Pipeline.Embedded.Cli;
@@ -91,8 +93,14 @@ internal sealed class LocalFunctions : HttpMessageHandler
             _ => Convert.ChangeType(values[p.Name!], p.ParameterType, System.Globalization.CultureInfo.InvariantCulture),
         });
         var instance = _services.GetRequiredService(route.Function.DeclaringType!);
-        var answer = await Responses.GuardAsync(() =>
-            (Task<IActionResult>)route.Function.Invoke(instance, BindingFlags.DoNotWrapExceptions, null, [.. arguments], null)!);
+        var answer = await Responses.GuardAsync(async () =>
+        {
+            await MigrateIfStoredAsync(cancellationToken);
+            var invoked = route.Function.Invoke(instance, BindingFlags.DoNotWrapExceptions, null, [.. arguments], null)!;
+            var result = await (Task<IActionResult>)invoked;
+            await MigrateIfStoredAsync(cancellationToken);
+            return result;
+        });
         return answer switch
         {
             ContentResult text => new HttpResponseMessage((HttpStatusCode)(text.StatusCode ?? 200)) { Content = new StringContent(text.Content ?? "", null, "application/json") },
@@ -100,6 +108,11 @@ internal sealed class LocalFunctions : HttpMessageHandler
             _ => new HttpResponseMessage(HttpStatusCode.NoContent),
         };
     }
+
+    // A new store gets its format once a request has stored something.
+    private Task MigrateIfStoredAsync(CancellationToken ct) =>
+        _services.GetRequiredService<IObjectStore>().Innermost() is DirectoryObjectStore folder && !Directory.Exists(folder.Root)
+            ? Task.CompletedTask : _services.GetRequiredService<StoreMigrator>().EnsureCurrentAsync().WaitAsync(ct);
 
     // Piece by piece, as over a network: the content's own stream would hold all of a file in memory.
     private static Stream Open(HttpContent content, CancellationToken cancellationToken)

@@ -30,11 +30,27 @@ public sealed class StoreFormatTests : IDisposable
 
     [Fact]
     [Trait("Tier", "Full")]
-    public async Task Query_OnANewerStore_IsRejectedAndWritesNothingThere()
+    public async Task Upload_WithoutAHost_RecordsTheFormatOfANewStore()
+    {
+        await File.WriteAllTextAsync(_folder["t.csv"], "n\n1\n");
+
+        Assert.Equal(0, (await RunAsync("upload", "t.csv", "t")).ExitCode);
+
+        Assert.Equal(StoreFormat.Current, (await StoreFormat.ReadAsync(Store, default)).Format.Number);
+    }
+
+    [Theory]
+    [Trait("Tier", "Full")]
+    [InlineData("query", "create table t as select 1 n")]
+    [InlineData("query", "select 1")]
+    [InlineData("upload", "t.csv", "t")]
+    [InlineData("jobs")]
+    public async Task Command_OnANewerStore_IsRejectedAndWritesNothingThere(params string[] command)
     {
         await RecordAsync(Store, StoreFormat.Current + 1);
+        await File.WriteAllTextAsync(_folder["t.csv"], "n\n1\n");
 
-        var run = await RunAsync("query", "create table t as select 1 n");
+        var run = await RunAsync(command);
 
         Assert.NotEqual(0, run.ExitCode);
         Assert.Contains($"The store has format {StoreFormat.Current + 1}", run.Error, StringComparison.Ordinal);

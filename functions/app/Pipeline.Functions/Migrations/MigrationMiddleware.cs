@@ -19,7 +19,7 @@ internal sealed partial class MigrationMiddleware(StoreMigrator migrator, ILogge
         {
             await migrator.EnsureCurrentAsync().WaitAsync(context.CancellationToken);
         }
-        catch (Exception e) when (e is NewerStoreException or StorageException && context.GetHttpContext() is { } http)
+        catch (StorageException e) when (context.GetHttpContext() is { } http)
         {
             // The caller is not known yet, and an error of the store may name its address.
             LogFailed(e.Message);

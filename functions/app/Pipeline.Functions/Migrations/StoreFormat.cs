@@ -34,6 +34,6 @@ internal sealed record StoreFormat(int Number)
 }
 
 /// <summary>A later version has migrated the store, so this one could misread it.</summary>
-internal sealed class NewerStoreException(int format) : Exception(
+internal sealed class NewerStoreException(int format) : StorageException(
     $"The store has format {format}, and this version of Pipeline knows only those up to {StoreFormat.Current}. "
     + "Run the later version again, or restore a backup from before the upgrade.");
