@@ -24,7 +24,7 @@ internal static class JobUpgrade
     public static async Task CleanUpAsync(
         DurableTaskClient client, OrchestrationMetadata job, IJobKind kind, IObjectStore store, TimeProvider time, CancellationToken ct)
     {
-        // The cleanup of an import may delete the only copy of its files. They wait for the next import instead.
+        // The cleanup of an import may delete the only copy of its files. They are listed as not loaded instead.
         if (kind.Kind == "import" || job.ReadInputAs<JobInput>() is not { IsOfThisRelease: false }) return;
         if (JobMetadata.StateOf(job)?.Error?.Message != Message) return;
         if (await JobCancellation.IsMarkedAsync(store, job.InstanceId, ct)) return;
