@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Jobs;
@@ -8,6 +9,8 @@ namespace Pipeline.Client;
 public partial class PipelineClient
 {
     private const int RowsAtOnce = 10_000;
+    private const int MaxRowsAtOnce = 100_000;
+    private const long PageBytes = 8 << 20;
 
     private static readonly JsonSerializerOptions s_rows = new(JsonSerializerDefaults.Web);
 
@@ -20,14 +23,15 @@ public partial class PipelineClient
     public async IAsyncEnumerable<T> GetRowsAsync<T>(string id, JsonSerializerOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         string? next = null;
+        var top = RowsAtOnce;
         do
         {
-            var page = await GetResultAsync(id, RowsAtOnce, next, cancellationToken).ConfigureAwait(false);
+            var page = await GetResultAsync(id, top, next, cancellationToken).ConfigureAwait(false);
             if (page.Warnings is { Count: > 0 })
                 throw NotCompleted(id);
             foreach (var row in Read<T>(page, options))
                 yield return row;
-            next = page.ContinuationToken;
+            (next, top) = (page.ContinuationToken, RowsAfter(page));
         }
         while (next is not null);
     }
@@ -53,11 +57,18 @@ public partial class PipelineClient
                 yield return row;
             yield break;
         }
-        if (job is null)
-            throw new PipelineException($"The query returns {page!.RowCount} rows. Submit it as a batch job to read them all.");
+        job ??= await SendAsync(HttpMethod.Post, "api/query?job=1", Json(body), ClientJson.Default.JobAccepted, cancellationToken)
+            .ConfigureAwait(false);
         await WaitAsync(job.Id, cancellationToken: cancellationToken).ConfigureAwait(false);
         await foreach (var row in GetRowsAsync<T>(job.Id, options, cancellationToken).ConfigureAwait(false))
             yield return row;
+    }
+
+    // The app downloads whole row groups for each page, so narrow rows are read in larger pages.
+    private static int RowsAfter(JobResult page)
+    {
+        var bytes = page.Rows.Sum(row => (long)JsonMarshal.GetRawUtf8Value(row).Length);
+        return (int)Math.Clamp(PageBytes * page.Rows.Count / Math.Max(bytes, 1), RowsAtOnce, MaxRowsAtOnce);
     }
 
     private static IEnumerable<T> Read<T>(JobResult page, JsonSerializerOptions? options)

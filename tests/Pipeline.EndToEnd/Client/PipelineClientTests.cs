@@ -45,6 +45,16 @@ public sealed class PipelineClientTests(ApiSite site) : IDisposable
     }
 
     [Fact]
+    public async Task Query_SmallInputWithMoreThanAPage_GivesAllRows()
+    {
+        const string Sql = "select i, i * 0.5 as half, date '2026-01-01' as day from range(25000) t(i) where i >= $first order by i";
+
+        var rows = await _client.QueryAsync<Number>(Sql, new Dictionary<string, object?> { ["first"] = 5 }).ToListAsync();
+
+        Assert.Equal(Enumerable.Range(5, 24_995).Select(i => new Number(i, i * 0.5m, new DateOnly(2026, 1, 1))), rows);
+    }
+
+    [Fact]
     public async Task Query_WithParameters_GivesItsRows() =>
         Assert.Equal([new Number(7, 3.5m, new DateOnly(2026, 12, 1))], await _client.QueryAsync<Number>("select 7 as i, 3.5 as half, $day as day", new Dictionary<string, object?> { ["day"] = "2026-12-01" }).ToListAsync());
 

@@ -10,6 +10,9 @@ public sealed class AnalystTests(GatewaySite site)
 {
     [Theory]
     [InlineData("reader", "POST", "api/query", "select 1")]
+    [InlineData("reader", "POST", "api/query?job=1", "select 1")]
+    [InlineData("analyst", "POST", "api/query?job=1",
+        """{ "kind": "batch", "name": "j", "query": "select 1 n", "output": { "dataset": "d" } }""")]
     [InlineData("reader", "GET", "api/catalog", null)]
     [InlineData("reader", "GET", "api/datasets/sales/rows?format=csv", null)]
     [InlineData("analyst", "POST", "api/jobs", """{ "kind": "batch", "name": "j", "query": "select 1" }""")]

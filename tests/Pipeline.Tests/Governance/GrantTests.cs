@@ -29,6 +29,8 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
 
         await SqlAsync("owner", "revoke all on pay from guest, reader");
         await DeniedAsync("guest", "from pay");
+        await app.SendAsync("guest", "POST query?job=1", Forbidden, "from pay");
+        await app.SendAsync("analyst", "POST query?job=1", Forbidden, "from pay");
         await app.SendAsync("reader", "GET datasets/pay/rows", Forbidden);
         foreach (var list in (string[])["datasets", "catalog", "lineage", "grants"])
             Assert.DoesNotContain("\"pay\"", await app.SendAsync("guest", $"GET {list}", OK));

@@ -26,6 +26,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     [Query("excel", ResultFile.AboutExcel, 0, 1, 0)]
     [Query("describe", "1: returns the result's columns without running the query.", 0, 1, 0)]
     [Query("cache", "0: runs the query even if its result is cached.", 0, 1, 1)]
+    [Query("job", "1: runs even a small query as a job, whose result can be read in pages.", 0, 1, 0)]
     [Answers(200, typeof(JobResult))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
@@ -152,7 +153,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var responder = new QueryResponder(
             queries, client is null ? null : id => jobs.GetAsync(client, id, cancellationToken), datasets.Store, spec);
         // The admission of its job decides, and records the decision.
-        if (isStatement && !IsDescribe(request)) return await SubmitAsync();
+        if ((isStatement || Responses.Number(request.Query, "job", 0, 1) == 1) && !IsDescribe(request)) return await SubmitAsync();
         var audited = Task.CompletedTask;
         var readsOnlyCommitted = batch is { Score: null, Output: null, Sink: null } && transaction is null or { IsNew: true };
         var versions = readsOnlyCommitted ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
