@@ -38,7 +38,9 @@ public sealed class ColocatedJoinTests : IDisposable
         "select count(*) from l join (select 48000 - k as k from o) o on l.k = o.k",
         "select count(*) from l where k not in (select k from o)",
         "select count(*) from l join (from o order by p, k limit 20000) o on l.k = o.k",
-        "select count(*) from o where exists (from l, l m where l.k = o.k and m.n = o.p and l.q + m.q > 1990)",
+        // The sum implies the bounds. Without them, DuckDB compares every pair of lines.
+        "select count(*) from o where exists"
+            + " (from l, l m where l.k = o.k and m.n = o.p and l.q + m.q > 1990 and l.q > 990 and m.q > 990)",
     ];
 
     private readonly BatchBed _bed = new(over: inner => StorageClient.Remote(inner));
