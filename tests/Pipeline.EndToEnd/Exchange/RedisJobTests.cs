@@ -14,6 +14,7 @@ public sealed class RedisJobTests(RedisJobTests.Fixture app) : IClassFixture<Red
     private const int PushesBeforeClosure = 200;
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Simulation_WhoseConnectionsAreClosed_RollsBack_AndHasTheSameResult()
     {
         const string Spec = """

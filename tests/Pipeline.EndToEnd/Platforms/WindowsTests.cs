@@ -26,6 +26,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task CsvMergeAndSchedule_InAFolderWithBrackets_WorkAndReadTheSameOnLinux()
     {
         var folder = Directory.CreateDirectory(_folder["reports [2024]"]).FullName;

@@ -44,6 +44,7 @@ public sealed class PhotoCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task EachCommand_OnAFolderWithOtherFiles_ShowsTheSameAccount()
     {
         await File.WriteAllTextAsync(_sample.Folder["signs", "train", "up", "IMG_1.HEIC"], "");
