@@ -44,7 +44,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         var canPickRows = !footer.Columns.Any(c => c.Name.Equals("file_row_number", StringComparison.OrdinalIgnoreCase));
         // In a pattern, DuckDB takes a backslash for a slash.
         if (!slice.Path.Contains('\\', StringComparison.Ordinal) && store.LocalPath(slice.Container, slice.Path) is { } inPlace
-            && !footer.IsPatched && (canPickRows || rowGroups.Count == footer.RowGroups.Count))
+            && !slice.PrefersCopy && !footer.IsPatched && (canPickRows || rowGroups.Count == footer.RowGroups.Count))
         {
             return new LocalSlice(inPlace, Rows(footer, rowGroups), IsInPlace: true, BytesFetched: 0)
             {

@@ -9,6 +9,9 @@ namespace Pipeline.Storage;
 public sealed record ParquetSlice(
     string Container, string Path, string ETag, IReadOnlyList<string> Columns, IReadOnlyList<int> RowGroups)
 {
+    /// <summary>Whether even a local file is copied: for a few of many row groups, that costs less than parsing its footer.</summary>
+    internal bool PrefersCopy { get; init; }
+
     /// <summary>The rows that are deleted; null for none.</summary>
     public DeletionVector? Deletes { get; init; }
 

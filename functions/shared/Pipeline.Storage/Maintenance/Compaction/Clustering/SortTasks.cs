@@ -16,7 +16,7 @@ internal sealed class SortTasks(DatasetCatalog catalog, ParquetFetcher fetcher, 
     // Parquet writers cut longer statistics.
     private const int MaxKeyDigits = 200;
 
-    private const int RowGroupsPerRange = 2;
+    private const int RowGroupsPerRange = 4;
     private const int ParallelFetches = 8;
 
     /// <summary>Writes a run.</summary>
@@ -64,7 +64,7 @@ internal sealed class SortTasks(DatasetCatalog catalog, ParquetFetcher fetcher, 
             return new DatasetFile(file, [], await catalog.Footers.ReadAsync(file, token));
         }, ct);
         var keys = KeyRange.Of([.. runs.Select(run => run.Footer)], range, sort.Targets.Count);
-        var slices = runs.Select(run => run.Slice(RunColumns(sort)) with { RowGroups = keys.RowGroupsIn(run.Footer) })
+        var slices = runs.Select(run => run.Slice(RunColumns(sort)) with { RowGroups = keys.RowGroupsIn(run.Footer), PrefersCopy = true })
             .Where(slice => slice.RowGroups.Count > 0).ToList();
         using var folder = TaskFolder.Create();
         var fetched = await Concurrent.SelectAsync(slices, ParallelFetches, (slice, token) => fetcher.FetchAsync(slice, folder, token), ct);
