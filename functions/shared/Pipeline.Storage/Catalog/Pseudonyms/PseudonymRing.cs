@@ -130,12 +130,13 @@ internal sealed class PseudonymRing
 
         public void Apply(byte[] text, Span<byte> pseudonym, List<Place>? places)
         {
-            var hash = HMACSHA256.HashData(Key, text);
+            Span<byte> hash = stackalloc byte[HMACSHA256.HashSizeInBytes];
+            ShortKeyHmac.Compute(Key, text, hash);
             var place = BinaryPrimitives.ReadUInt64BigEndian(hash);
             Span<byte> value = stackalloc byte[PuncturableFunction.Bytes];
             var index = 0;
             while (!Functions[index].TryGet(place, value)) index++;
-            HMACSHA256.HashData(value, hash, value);
+            ShortKeyHmac.Compute(value, hash, value);
             value[..pseudonym.Length].CopyTo(pseudonym);
             places?.Add(new Place(this, index, place));
         }

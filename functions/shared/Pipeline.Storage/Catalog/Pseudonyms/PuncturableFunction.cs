@@ -39,7 +39,7 @@ internal sealed class PuncturableFunction
 
         if (node.Seed is null) return false;
         node.Seed.CopyTo(value);
-        for (; level < Levels; level++) HMACSHA256.HashData(value, [(byte)Child(place, level)], value);
+        for (; level < Levels; level++) ShortKeyHmac.Compute(value, [(byte)Child(place, level)], value);
         return true;
     }
 
