@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -14,7 +15,7 @@ public partial class PipelineClient
 
     private static readonly JsonSerializerOptions s_rows = new(JsonSerializerDefaults.Web);
 
-    /// <summary>Reads all rows of a completed job as objects. Pages are fetched as the rows are enumerated.</summary>
+    /// <summary>Reads all rows of a completed job as objects. It fetches one page ahead of the enumeration.</summary>
     /// <typeparam name="T">A type with a property for each column to read, matched by name, ignoring case.</typeparam>
     /// <param name="id">The job's id.</param>
     /// <param name="options">Deserialisation options, for example a naming policy; null for the defaults.</param>
@@ -22,18 +23,27 @@ public partial class PipelineClient
     /// <exception cref="PipelineException">The job has no result because it has not finished or has failed.</exception>
     public async IAsyncEnumerable<T> GetRowsAsync<T>(string id, JsonSerializerOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        string? next = null;
-        var top = RowsAtOnce;
-        do
+        using var readAhead = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var next = GetResultAsync(id, RowsAtOnce, null, readAhead.Token);
+        try
         {
-            var page = await GetResultAsync(id, top, next, cancellationToken).ConfigureAwait(false);
-            if (page.Warnings is { Count: > 0 })
-                throw NotCompleted(id);
-            foreach (var row in Read<T>(page, options))
-                yield return row;
-            (next, top) = (page.ContinuationToken, RowsAfter(page));
+            while (next is not null)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                var page = await next.ConfigureAwait(false);
+                if (page.Warnings is { Count: > 0 })
+                    throw NotCompleted(id);
+                next = page.ContinuationToken is { } token ? GetResultAsync(id, RowsAfter(page), token, readAhead.Token) : null;
+                foreach (var row in Read<T>(page, options))
+                    yield return row;
+            }
         }
-        while (next is not null);
+        finally
+        {
+            // A caller that stops early does not want the next page, or its error.
+            await readAhead.CancelAsync().ConfigureAwait(false);
+            await (next ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     /// <summary>Runs a query that refers to datasets by name and returns its rows. A large query runs as a job, which is awaited.</summary>
@@ -73,21 +83,29 @@ public partial class PipelineClient
 
     private static IEnumerable<T> Read<T>(JobResult page, JsonSerializerOptions? options)
     {
-        using var text = new MemoryStream();
+        var names = page.Columns.Select(column => JsonEncodedText.Encode(column.Name)).ToArray();
+        var text = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(text);
         foreach (var row in page.Rows)
         {
-            text.SetLength(0);
-            using (var writer = new Utf8JsonWriter(text))
-            {
-                writer.WriteStartObject();
-                foreach (var (column, value) in page.Columns.Zip(row.EnumerateArray()))
-                {
-                    writer.WritePropertyName(column.Name);
-                    value.WriteTo(writer);
-                }
-                writer.WriteEndObject();
-            }
-            yield return JsonSerializer.Deserialize<T>(text.GetBuffer().AsSpan(0, (int)text.Length), options ?? s_rows)!;
+            text.ResetWrittenCount();
+            writer.Reset();
+            WriteAsObject(writer, names, row);
+            yield return JsonSerializer.Deserialize<T>(text.WrittenSpan, options ?? s_rows)!;
         }
+    }
+
+    private static void WriteAsObject(Utf8JsonWriter writer, JsonEncodedText[] names, JsonElement row)
+    {
+        var column = 0;
+        writer.WriteStartObject();
+        foreach (var value in row.EnumerateArray())
+        {
+            writer.WritePropertyName(names[column++]);
+            writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(value), skipInputValidation: true);
+        }
+
+        writer.WriteEndObject();
+        writer.Flush();
     }
 }

@@ -45,6 +45,23 @@ public sealed class PipelineClientTests(ApiSite site) : IDisposable
     }
 
     [Fact]
+    public async Task GetRows_LeftOrCancelledWhileTheNextPageLoads_Ends()
+    {
+        var job = await _client.SubmitAsync("""{ "kind": "batch", "name": "many", "query": "from range(25000) t(i) order by i" }""");
+        await _client.WaitAsync(job.Id);
+        using var stop = new CancellationTokenSource();
+
+        Assert.Equal(0, (await _client.GetRowsAsync<Number>(job.Id).FirstAsync()).I);
+        await using var rows = _client.GetRowsAsync<Number>(job.Id, cancellationToken: stop.Token).GetAsyncEnumerator();
+        Assert.True(await rows.MoveNextAsync());
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+        {
+            while (await rows.MoveNextAsync()) Assert.InRange(rows.Current.I, 1, 9_999);
+        });
+    }
+
+    [Fact]
     public async Task Query_SmallInputWithMoreThanAPage_GivesAllRows()
     {
         const string Sql = "select i, i * 0.5 as half, date '2026-01-01' as day from range(25000) t(i) where i >= $first order by i";
