@@ -22,6 +22,9 @@ internal sealed class CliContext(CliEnvironment environment, CliSettings setting
     /// <summary>The local files that the command has copied to the app, by the names of their datasets.</summary>
     public Dictionary<string, Uploads.LocalDataset> Copies { get; } = [];
 
+    /// <summary>Whose copies those are.</summary>
+    public Uploads.CopyOwner Owner => Uploads.CopyOwner.Of(Settings);
+
     /// <summary>Cancelled by the first Ctrl-C.</summary>
     public CancellationToken Interrupted => Environment.Interrupted;
 

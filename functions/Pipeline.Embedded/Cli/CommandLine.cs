@@ -102,7 +102,6 @@ internal sealed class CommandLine
         try
         {
             context = new CliContext(_environment, _globals.Read(parsed, _environment));
-            Uploads.QueryCopies.NameFor(context.Settings);
             await verb.RunAsync(context, parsed);
             return ExitCode.Ok;
         }

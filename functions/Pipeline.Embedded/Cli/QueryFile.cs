@@ -33,11 +33,12 @@ internal static class QueryFile
     /// <param name="name">What the job is called.</param>
     /// <param name="parameters">The values of its parameters.</param>
     /// <param name="folder">Where paths start from, and where data is looked for.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="owner">Whose copies its files become.</param>
+    /// <param name="ct">Gives up.</param>
     /// <param name="lines">Whether files are read as lines of text.</param>
     /// <exception cref="CliException">It is no query, or names a file that is no table.</exception>
     public static async Task<SpecFile> ToSpecAsync(
-        string sql, string name, JsonObject parameters, string folder, CancellationToken cancellationToken, bool lines = false)
+        string sql, string name, JsonObject parameters, string folder, CopyOwner owner, CancellationToken ct, bool lines = false)
     {
         Nesting.EnsureStack();
         if (QuerySpec.TryClassify(sql) is ShowTables)
@@ -54,21 +55,21 @@ internal static class QueryFile
         {
             if (SqlScript.Is(sql))
             {
-                var job = await QuerySpec.MakeScriptAsync(sql, name, parameters, DatasetOf, cancellationToken);
+                var job = await QuerySpec.MakeScriptAsync(sql, name, parameters, DatasetOf, ct);
                 var script = new QueryScript(
                     SqlScript.Parse(sql),
-                    one => ToSpecAsync(one, name, QuerySpec.UsedBy(one, parameters), folder, cancellationToken, lines));
+                    one => ToSpecAsync(one, name, QuerySpec.UsedBy(one, parameters), folder, owner, ct, lines));
                 return new SpecFile(job, SpecJson.Parse(job), folder) { LocalTables = files, IsQuery = true, Script = script };
             }
 
             if (statement is SelectStatement
-                && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), cancellationToken) is not null)
+                && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), ct) is not null)
             {
                 var live = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql, ["parameters"] = parameters.DeepClone() }.ToJsonString());
                 return new SpecFile(live, SpecJson.Parse(live), folder) { IsQuery = true, IsLive = true };
             }
 
-            var json = await QuerySpec.MakeAsync(explained ?? sql, name, parameters, DatasetOf, cancellationToken);
+            var json = await QuerySpec.MakeAsync(explained ?? sql, name, parameters, DatasetOf, ct);
             return new SpecFile(json, SpecJson.Parse(json), folder)
             {
                 LocalTables = files,
@@ -89,7 +90,7 @@ internal static class QueryFile
             {
                 var local = LocalDataset.ReadTable(table, folder, lines);
                 var prefix = NetCdfSync.AreNetCdf(local) ? NetCdfCopy.Prefix : "";
-                files.Add((prefix + NameFor(lines ? path + LineTable.Extension : path), local));
+                files.Add((prefix + NameFor(lines ? path + LineTable.Extension : path, owner), local));
                 return files[^1].Dataset;
             }
 
@@ -129,12 +130,12 @@ internal static class QueryFile
     }
 
     // The same for the same file, and another for one of that name elsewhere.
-    private static string NameFor(string path)
+    private static string NameFor(string path, CopyOwner owner)
     {
         var shown = Path.GetFileName(path) is ['*', ..] glob
             ? Path.GetFileName(Path.GetDirectoryName(path)) + glob[1..] : Path.GetFileName(path);
         var name = new string([.. shown.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-').Take(40)]).Trim('-');
         if (name.Length == 0) name = "files";
-        return $"{name}-{QueryCopies.SuffixOf(path)}";
+        return $"{name}-{owner.SuffixOf(path)}";
     }
 }

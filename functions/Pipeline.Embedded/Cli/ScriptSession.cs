@@ -104,7 +104,8 @@ internal sealed class ScriptSession(CliContext context, AppConnection app) : IAs
         var cleanup = new CliContext(context.Environment with { Interrupted = timeout.Token }, context.Settings with { Quiet = true });
         try
         {
-            var spec = await QueryFile.ToSpecAsync(SqlSession.Discard, "query", [], context.Environment.WorkingFolder, timeout.Token);
+            var spec = await QueryFile.ToSpecAsync(
+                SqlSession.Discard, "query", [], context.Environment.WorkingFolder, context.Owner, timeout.Token);
             await using var started = app.InProcess ? null : await cleanup.ConnectAsync();
             var job = await (started ?? app).Client.SubmitAsync(Apply(spec, SqlSession.Discard).Json, timeout.Token);
             await JobRunner.WaitAsync(cleanup, started ?? app, job.Id);

@@ -39,25 +39,21 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
 
     /// <summary>Reads a spec, or makes one of a <c>.sql</c> file or a folder of them.</summary>
     /// <param name="argument">A path, or <c>-</c> for standard input.</param>
-    /// <param name="environment">Where the path starts from, and standard input.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="context">The command, with its working folder and standard input.</param>
     /// <param name="parameters">Values for the parameters of its query, before those that it has itself.</param>
     /// <param name="lines">Whether a query reads files as lines of text.</param>
     /// <exception cref="CliException">There is no such file, it is too large or not well-formed.</exception>
-    public static Task<SpecFile> ReadAsync(
-        string argument, CliEnvironment environment, CancellationToken cancellationToken, JsonObject? parameters = null,
-            bool lines = false) =>
-        ReadAsync(argument, QueryFile.Is(argument), environment, parameters ?? [], lines, cancellationToken);
+    public static Task<SpecFile> ReadAsync(string argument, CliContext context, JsonObject? parameters = null, bool lines = false) =>
+        ReadAsync(argument, QueryFile.Is(argument), context, parameters ?? [], lines);
 
     /// <summary>Reads a query, whatever its file is called.</summary>
-    /// <inheritdoc cref="ReadAsync(string, CliEnvironment, CancellationToken, JsonObject, bool)"/>
-    public static Task<SpecFile> ReadQueryAsync(
-        string argument, CliEnvironment environment, JsonObject parameters, CancellationToken cancellationToken, bool lines = false) =>
-        ReadAsync(argument, isQuery: true, environment, parameters, lines, cancellationToken);
+    /// <inheritdoc cref="ReadAsync(string, CliContext, JsonObject, bool)"/>
+    public static Task<SpecFile> ReadQueryAsync(string argument, CliContext context, JsonObject parameters, bool lines = false) =>
+        ReadAsync(argument, isQuery: true, context, parameters, lines);
 
-    private static async Task<SpecFile> ReadAsync(
-        string argument, bool isQuery, CliEnvironment environment, JsonObject parameters, bool lines, CancellationToken cancellationToken)
+    private static async Task<SpecFile> ReadAsync(string argument, bool isQuery, CliContext context, JsonObject parameters, bool lines)
     {
+        var (environment, cancellationToken) = (context.Environment, context.Interrupted);
         var standardInput = argument == "-";
         var path = Path.GetFullPath(argument, environment.WorkingFolder);
         try
@@ -68,11 +64,15 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
                 : ReadBoundedAsync(stream, cancellationToken, isQuery ? Sql.SqlParser.MaxBytes : SpecJson.MaxBytes));
             var folder = isProject ? path : standardInput ? environment.WorkingFolder : Path.GetDirectoryName(path)!;
             if (isQuery)
-                return await QueryFile.ToSpecAsync(SpecJson.TextOf(json),
-                    standardInput ? "query" : Path.GetFileNameWithoutExtension(path), parameters, folder, cancellationToken, lines);
+            {
+                var name = standardInput ? "query" : Path.GetFileNameWithoutExtension(path);
+                return await QueryFile.ToSpecAsync(
+                    SpecJson.TextOf(json), name, parameters, folder, context.Owner, cancellationToken, lines);
+            }
+
             if (parameters.Count > 0)
                 json = WithParameters(json, parameters);
-            return await WorkflowFile.ResolveAsync(new SpecFile(json, SpecJson.Parse(json), folder), cancellationToken);
+            return await WorkflowFile.ResolveAsync(new SpecFile(json, SpecJson.Parse(json), folder), context.Owner, cancellationToken);
         }
         catch (SpecException e)
         {

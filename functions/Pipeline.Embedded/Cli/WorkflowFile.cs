@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Embedded.Cli.Uploads;
 using Pipeline.Jobs;
 
 namespace Pipeline.Embedded.Cli;
@@ -9,7 +10,8 @@ internal static class WorkflowFile
 {
     /// <summary>Returns a workflow with its files inlined and its <see cref="SpecFile.Steps"/> set; any other spec as it is.</summary>
     /// <exception cref="CliException">Files are missing or malformed; all errors at once.</exception>
-    public static async Task<SpecFile> ResolveAsync(SpecFile spec, CancellationToken cancellationToken, params string[] including)
+    public static async Task<SpecFile> ResolveAsync(
+        SpecFile spec, CopyOwner owner, CancellationToken cancellationToken, params string[] including)
     {
         if (spec.Kind != WorkflowSpec.Kind)
             return spec;
@@ -21,7 +23,7 @@ internal static class WorkflowFile
                 continue;
             try
             {
-                files[name] = await ReadAsync(path, name, spec.Folder, including, cancellationToken);
+                files[name] = await ReadAsync(path, name, spec.Folder, including, owner, cancellationToken);
                 Inline(step, files[name].Document);
             }
             catch (Exception e) when (e is CliException or SpecException or IOException or UnauthorizedAccessException or ArgumentException)
@@ -47,7 +49,7 @@ internal static class WorkflowFile
     private static string QueryOf(SpecFile step) => step.Document.TryGetProperty("query", out var query) ? query.ToString() : "";
 
     private static async Task<SpecFile> ReadAsync(
-        string file, string step, string folder, string[] including, CancellationToken cancellationToken)
+        string file, string step, string folder, string[] including, CopyOwner owner, CancellationToken cancellationToken)
     {
         Nesting.EnsureStack();
         var path = Path.GetFullPath(file, folder);
@@ -59,13 +61,14 @@ internal static class WorkflowFile
         if (!QueryFile.Is(path))
         {
             var spec = Of(content, folder);
-            return spec.Document.ValueKind == JsonValueKind.Object ? await ResolveAsync(spec, cancellationToken, [.. including, path])
+            return spec.Document.ValueKind == JsonValueKind.Object
+                ? await ResolveAsync(spec, owner, cancellationToken, [.. including, path])
                 : throw new SpecException("", $"{file} must hold a job spec, which is a JSON object.");
         }
         // Finding the tables needs no values. The workflow supplies them.
         var sql = SpecJson.TextOf(content);
         var unset = new JsonObject(StepTemplate.ParametersOf(sql).Select(name => KeyValuePair.Create(name, (JsonNode?)null)));
-        var query = await QueryFile.ToSpecAsync(sql, step, unset, folder, cancellationToken);
+        var query = await QueryFile.ToSpecAsync(sql, step, unset, folder, owner, cancellationToken);
         var job = JsonObject.Create(query.Document)!;
         job.Remove("parameters");
         job.Remove("name");

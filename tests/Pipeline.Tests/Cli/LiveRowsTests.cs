@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Pipeline.Embedded.Cli;
+using Pipeline.Embedded.Cli.Uploads;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Cli;
@@ -61,7 +62,7 @@ public sealed class LiveRowsTests : IAsyncLifetime
     [InlineData("from stream('trades');", true, false)]
     public async Task Queries_ThatSpeakOfStreams_AreLiveIfTheyReadOne(string sql, bool isLive, bool isExplained)
     {
-        var spec = await QueryFile.ToSpecAsync(sql, "query", [], _folder.Path, CancellationToken.None);
+        var spec = await QueryFile.ToSpecAsync(sql, "query", [], _folder.Path, CopyOwner.Local, CancellationToken.None);
 
         Assert.Equal((isLive, isExplained), (spec.IsLive, spec.IsExplained));
     }

@@ -1,4 +1,5 @@
 using Pipeline.Embedded.Cli;
+using Pipeline.Embedded.Cli.Uploads;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Cli;
@@ -18,7 +19,7 @@ public sealed class QueryFileTests : IDisposable
     [InlineData("select (select max(a) from \"Other\") from t where a in (select a from t)", "Other t")]
     public async Task ToSpec_TablesOfAQuery_AreDatasetsOfTheirNames(string sql, string tables)
     {
-        var spec = await QueryFile.ToSpecAsync(sql, "report", [], _folder.Path, default);
+        var spec = await QueryFile.ToSpecAsync(sql, "report", [], _folder.Path, CopyOwner.Local, default);
 
         Assert.Equal(tables.Split(' ').Order(StringComparer.Ordinal), spec.Document.GetProperty("tables").EnumerateObject().Select(t => t.Name).Order(StringComparer.Ordinal));
         Assert.All(spec.Document.GetProperty("tables").EnumerateObject(), t => Assert.Equal(t.Name, t.Value.GetString()));
@@ -28,8 +29,8 @@ public sealed class QueryFileTests : IDisposable
     [Fact]
     public async Task ToSpec_AFileInQuotes_IsADatasetThatIsUploaded()
     {
-        var spec = await QueryFile.ToSpecAsync("select * from 'sales.csv'", "query", [], _folder.Path, default);
-        var same = await QueryFile.ToSpecAsync("select region from './sales.csv'", "query", [], _folder.Path, default);
+        var spec = await QueryFile.ToSpecAsync("select * from 'sales.csv'", "query", [], _folder.Path, CopyOwner.Local, default);
+        var same = await QueryFile.ToSpecAsync("select region from './sales.csv'", "query", [], _folder.Path, CopyOwner.Local, default);
 
         var (dataset, local) = Assert.Single(spec.LocalTables);
         Assert.StartsWith("sales-csv-", dataset, StringComparison.Ordinal);
@@ -56,6 +57,10 @@ public sealed class QueryFileTests : IDisposable
     [InlineData("selct 1", "Invalid SQL: syntax error at or near \"selct\" (line 1, column 1)")]
     [InlineData("checkpoint", "CHECKPOINT is not supported")]
     [InlineData("select * from read_csv('/etc/passwd')", "read_csv")]
-    public async Task ToSpec_WhatIsNoQueryOfTables_SaysWhy(string sql, string reason) =>
-        Assert.Contains(reason, (await Assert.ThrowsAsync<CliException>(() => QueryFile.ToSpecAsync(sql, "query", [], _folder.Path, default))).Fault.Detail, StringComparison.Ordinal);
+    public async Task ToSpec_WhatIsNoQueryOfTables_SaysWhy(string sql, string reason)
+    {
+        var error = await Assert.ThrowsAsync<CliException>(
+            () => QueryFile.ToSpecAsync(sql, "query", [], _folder.Path, CopyOwner.Local, default));
+        Assert.Contains(reason, error.Fault.Detail, StringComparison.Ordinal);
+    }
 }

@@ -39,7 +39,7 @@ internal sealed class BackfillCommand : Verb
             && !File.Exists(path) && !SqlProject.Is(path);
         if (isSchedule && parameters.Count > 0)
             throw new CliException(CliFault.Usage($"--set only applies to spec files, and there is no file {argument}."));
-        var spec = isSchedule ? null : await SpecFile.ReadAsync(argument, context.Environment, context.Interrupted, parameters);
+        var spec = isSchedule ? null : await SpecFile.ReadAsync(argument, context, parameters);
         spec?.Expect(stream: false);
 
         await using var app = await context.ConnectAsync(startsPrograms: true);

@@ -33,7 +33,7 @@ internal sealed class PlanCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        var spec = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context.Environment, context.Interrupted, QueryFile.Parameters(parsed.GetValue(_set)));
+        var spec = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context, QueryFile.Parameters(parsed.GetValue(_set)));
         spec.Expect(stream: false);
         spec = _workflow.Apply(spec, parsed);
         await ExplainAsync(context, spec, parsed.GetValue(_cost));

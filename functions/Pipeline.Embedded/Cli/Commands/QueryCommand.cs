@@ -61,8 +61,9 @@ internal sealed class QueryCommand : Verb
 
         var lines = _table.Lines(parsed);
         var spec = file is null
-            ? await QueryFile.ToSpecAsync(sql!, "query", parameters, context.Environment.WorkingFolder, context.Interrupted, lines)
-            : await SpecFile.ReadQueryAsync(file, context.Environment, parameters, context.Interrupted, lines);
+            ? await QueryFile.ToSpecAsync(
+                sql!, "query", parameters, context.Environment.WorkingFolder, context.Owner, context.Interrupted, lines)
+            : await SpecFile.ReadQueryAsync(file, context, parameters, lines);
         if (parsed.GetValue(_dryRun)) await PlanCommand.ExplainAsync(context, ReadOnly(spec, parsed));
         else await QueryRunner.RunAsync(context, ReadOnly(spec, parsed), _output.Read(context, parsed));
     }
@@ -79,7 +80,8 @@ internal sealed class QueryCommand : Verb
         {
             if (state.TrySet(sql)) return;
             var own = QuerySpec.UsedBy(sql, parameters);
-            var spec = await QueryFile.ToSpecAsync(sql, "query", own, one.Environment.WorkingFolder, one.Interrupted, _table.Lines(parsed));
+            var spec = await QueryFile.ToSpecAsync(
+                sql, "query", own, one.Environment.WorkingFolder, one.Owner, one.Interrupted, _table.Lines(parsed));
             await QueryRunner.RunAsync(one, app, ReadOnly(state.Apply(spec, sql), parsed), _output.Read(one, parsed));
         });
         await (context.Environment.PromptConsole is { } console ? session.PromptAsync(console()) : session.ReadAsync());

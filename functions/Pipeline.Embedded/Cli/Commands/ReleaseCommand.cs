@@ -53,7 +53,7 @@ internal sealed class ReleaseApplyCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var file = parsed.GetRequiredValue(_file);
-        var release = await SpecFile.ReadAsync(file, context.Environment, context.Interrupted);
+        var release = await SpecFile.ReadAsync(file, context);
         var name = parsed.GetValue(_name) ?? StreamApplyCommand.NameOf(release, file);
         await using var app = await context.ConnectAsync();
         ReleaseText.Answer(context, await app.Client.ApproveReleaseAsync(name, release.Json, parsed.GetValue(_changeBudget), context.Interrupted));

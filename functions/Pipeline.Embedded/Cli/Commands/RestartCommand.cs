@@ -32,7 +32,7 @@ internal sealed class RestartCommand : Verb
         var id = parsed.GetRequiredValue(_id);
         var parameters = QueryFile.Parameters(parsed.GetValue(_set));
         var spec = parsed.GetValue(_spec) is { } file
-            ? _workflow.Apply(await SpecFile.ReadAsync(file, context.Environment, context.Interrupted, parameters), parsed) : null;
+            ? _workflow.Apply(await SpecFile.ReadAsync(file, context, parameters), parsed) : null;
         if (spec is null && (parameters.Count > 0 || _workflow.AreIn(parsed)))
             throw new CliException(CliFault.Usage("--set, --select and --prefix apply to a corrected spec. Name it after the job's ID."));
         await using var app = await context.ConnectAsync(startsPrograms: parsed.GetValue(_wait));

@@ -48,8 +48,7 @@ internal sealed class RunCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var file = parsed.GetRequiredValue(_spec);
-        var spec = await SpecFile.ReadAsync(
-            file, context.Environment, context.Interrupted, QueryFile.Parameters(parsed.GetValue(_set)), _table.Lines(parsed));
+        var spec = await SpecFile.ReadAsync(file, context, QueryFile.Parameters(parsed.GetValue(_set)), _table.Lines(parsed));
         spec = _workflow.Apply(spec, parsed);
         if (parsed.GetValue(_replaceData))
             spec = spec with { Updates = DataUpdates.All };

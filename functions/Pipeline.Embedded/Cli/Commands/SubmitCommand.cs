@@ -30,7 +30,7 @@ internal sealed class SubmitCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        var spec = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context.Environment, context.Interrupted, QueryFile.Parameters(parsed.GetValue(_set)));
+        var spec = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context, QueryFile.Parameters(parsed.GetValue(_set)));
         spec.Expect(stream: false);
         spec = _workflow.Apply(spec, parsed);
         if (parsed.GetValue(_replaceData))

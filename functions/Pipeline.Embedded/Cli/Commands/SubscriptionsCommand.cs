@@ -67,7 +67,7 @@ internal sealed class SubscriptionAddCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var parameters = QueryFile.Parameters(parsed.GetValue(_set));
-        var spec = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context.Environment, context.Interrupted, parameters);
+        var spec = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context, parameters);
         spec.Expect(stream: false);
         spec = _workflow.Apply(spec, parsed);
         var named = spec.Kind is not null && spec.Document.TryGetProperty("name", out var own) ? own.ToString() : "";

@@ -118,7 +118,7 @@ internal sealed class TrainCommand : Verb
         // In a query, a bare name is a dataset's.
         var isFolder = file.AsSpan().IndexOfAny('/', '\\', '.') < 0 && Directory.Exists(Path.Combine(folder, file));
         var sql = $"select * from {SqlText.Name(isFolder ? $"./{file}" : file)}";
-        var spec = await QueryFile.ToSpecAsync(sql, "predict", [], folder, context.Interrupted, table.Lines(parsed));
+        var spec = await QueryFile.ToSpecAsync(sql, "predict", [], folder, context.Owner, context.Interrupted, table.Lines(parsed));
         return spec.Datasets().Count == 1
             ? spec with { Text = table.Read(parsed) }
             : throw new CliException(CliFault.InvalidInput($"{file} is not a table file or a dataset."));

@@ -50,8 +50,7 @@ internal sealed class TryCommand : Verb
             "try reads the files of this machine. Remove --url, and put the job's files in a 'data' folder beside its spec.");
         context = new CliContext(context.Environment, context.Settings with { Url = null });
         var selection = Select(parsed);
-        var file = await SpecFile.ReadAsync(
-            parsed.GetRequiredValue(_spec), context.Environment, context.Interrupted, QueryFile.Parameters(parsed.GetValue(_set)));
+        var file = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context, QueryFile.Parameters(parsed.GetValue(_set)));
         if (file.Kind != "grid")
             throw new CliException(
                 CliFault.Usage("try runs the work units of a spec of kind 'grid'.", "For other jobs, use 'plan' or 'run'."));

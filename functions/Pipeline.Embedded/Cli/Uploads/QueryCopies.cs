@@ -14,15 +14,6 @@ internal static class QueryCopies
     /// <summary>How long an unused copy stays.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
-    private static readonly AsyncLocal<string?> s_user = new();
-
-    /// <summary>Names the copies of the running command for its user, as two users may have files of the same path.</summary>
-    public static void NameFor(CliSettings settings) => s_user.Value = settings.Url is null ? null : settings.Key ?? Environment.UserName;
-
-    /// <summary>The end of the name of a file's copy.</summary>
-    public static string SuffixOf(string path) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{s_user.Value}\n{path}")).AsSpan(0, 8));
-
     /// <summary>Records that a spec is about to use its copies. Unless it is a single query, it may run again much later, as a
     /// scheduled workflow does, so its copies never expire.</summary>
     /// <param name="context">The command.</param>

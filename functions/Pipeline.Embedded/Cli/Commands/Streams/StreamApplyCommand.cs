@@ -30,7 +30,7 @@ internal sealed class StreamApplyCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var file = parsed.GetRequiredValue(_spec);
-        var spec = await SpecFile.ReadAsync(file, context.Environment, context.Interrupted);
+        var spec = await SpecFile.ReadAsync(file, context);
         spec.Expect(stream: true);
         var name = parsed.GetValue(_name) ?? NameOf(spec, file);
         await using var app = await context.ConnectAsync();
