@@ -28,7 +28,7 @@ internal sealed class QueryTasks(
             ? EmitOwnQueryAsync(plan, task, stage, ct)
             : RunStepAsync(
                 plan, TaskOutput.Of(plan, task), stage.Query, stage.Broadcast,
-                (session, sql, path) => session.WriteExactAsync(sql, stage.Output, path, ct), ct);
+                (input, sql, path) => input.Session.WriteExactAsync(sql, stage.Output, path, ct), ct);
 
     public async Task<TaskReport> SortAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct)
     {
@@ -55,7 +55,8 @@ internal sealed class QueryTasks(
         }
 
         Task<TaskReport> WriteAsync(string sql, Func<TaskInput, Task> addStates) => writer.WriteFileAsync(
-            plan, TaskOutput.Of(plan, task), [], addStates, (session, path) => session.WriteExactAsync(sql, block.Columns, path, ct), ct);
+            plan, TaskOutput.Of(plan, task), [], addStates,
+            (input, path) => input.Session.WriteExactAsync(sql, block.Columns, path, ct), ct);
     }
 
     /// <summary>Writes the whole result as one file.</summary>
@@ -64,7 +65,7 @@ internal sealed class QueryTasks(
         var output = new TaskOutput(run, plan.Container(), plan.Part(run, 0));
         return RunStepAsync(
             plan, output, plan.FinalSql, plan.FinalInputs,
-            (session, sql, path) => writer.WriteResultAsync(plan, output, session, sql, path, ct), ct);
+            (input, sql, path) => writer.WriteResultAsync(plan, output, input, sql, path, ct), ct);
     }
 
     /// <summary>Runs a task of the second level of a shuffle. It merges the states of a group, which keeps their order.</summary>
@@ -125,7 +126,7 @@ internal sealed class QueryTasks(
 
     // Runs a query over tables and the states of earlier stages; if these have too many groups for the memory, over some at a time.
     private async Task<TaskReport> RunStepAsync(
-        BatchPlan plan, TaskOutput output, string sql, IReadOnlyList<string> names, Func<DuckDbSession, string, string, Task<long>> write,
+        BatchPlan plan, TaskOutput output, string sql, IReadOnlyList<string> names, Func<TaskInput, string, string, Task<long>> write,
         CancellationToken ct)
     {
         try
@@ -140,7 +141,7 @@ internal sealed class QueryTasks(
         }
 
         Task<TaskReport> WriteAsync(string query, Func<TaskInput, Task> addTables) =>
-            writer.WriteFileAsync(plan, output, plan.FilesOf(names), addTables, (session, path) => write(session, query, path), ct);
+            writer.WriteFileAsync(plan, output, plan.FilesOf(names), addTables, (input, path) => write(input, query, path), ct);
     }
 
     private Task<TaskReport> EmitOwnQueryAsync(BatchPlan plan, BatchTaskRef task, QueryStage stage, CancellationToken ct) =>
@@ -195,13 +196,13 @@ internal sealed class QueryTasks(
                 rows), ct);
         }
 
-        return writer.WriteFileAsync(plan, TaskOutput.Of(plan, task), reads, addTables, async (session, path) =>
+        return writer.WriteFileAsync(plan, TaskOutput.Of(plan, task), reads, addTables, async (input, path) =>
         {
             if (!plan.MakesResult(stage))
-                return await session.WriteExactAsync(sql, stage.Columns, path, ct);
-            var rows = await writer.WriteResultAsync(plan, TaskOutput.Of(plan, task), session, sql, path, ct);
+                return await input.Session.WriteExactAsync(sql, stage.Columns, path, ct);
+            var rows = await writer.WriteResultAsync(plan, TaskOutput.Of(plan, task), input, sql, path, ct);
             if (plan.Graph[^1] is WriteStage)
-                await partitioned.DealAsync(plan, task, session, path, TaskWriter.PartitionsFolder(path), ct);
+                await partitioned.DealAsync(plan, task, input.Session, path, TaskWriter.PartitionsFolder(path), ct);
             return rows;
         }, ct);
     }

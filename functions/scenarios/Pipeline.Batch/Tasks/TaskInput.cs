@@ -32,6 +32,9 @@ public sealed record TaskInput(DuckDbSession Session, TaskFolder Folder)
     /// <summary>Lets the job's next task compute, once this one only waits for the disk.</summary>
     internal Action? ReleaseCore { get; init; }
 
+    /// <summary>The scored rows that lie outside their model's training range.</summary>
+    internal long RowsOutsideRange { get; set; }
+
     internal void CountPart(TaskReport part)
     {
         _isDivided = true;

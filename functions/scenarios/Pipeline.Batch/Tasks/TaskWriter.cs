@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -22,9 +21,6 @@ internal sealed record TaskOutput(JobRun Run, string Container, string Path)
 /// <summary>Gives a task a confined session, and commits what it writes by one atomic write. The first attempt to commit counts.</summary>
 internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchScoring scoring, ShuffleStore shuffles, TaskSessions sessions)
 {
-    // The rows of the running task that lie outside its model's training range.
-    private static readonly AsyncLocal<StrongBox<long>?> s_outsideRange = new();
-
     public FunctionRunner Functions { get; set; } = FunctionRunner.None;
 
     /// <summary>The folder beside a task's local file, for a file per partition.</summary>
@@ -33,7 +29,7 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
     /// <summary>Runs a task that writes one Parquet file.</summary>
     public async Task<TaskReport> WriteFileAsync(
         BatchPlan plan, TaskOutput output, IEnumerable<BatchFile> reads, Func<TaskInput, Task> addTables,
-        Func<DuckDbSession, string, Task<long>> write, CancellationToken ct)
+        Func<TaskInput, string, Task<long>> write, CancellationToken ct)
     {
         if (!output.SkipsLookup && await FindAsync() is { } finished)
             return finished;
@@ -65,17 +61,18 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
         if (!task.SkipsLookup && await store.FindAsync(JobFiles.Container, BatchFiles.Shuffle(task), ct) is { } finished)
             return AsPlanned(finished, reads);
         IReadOnlyList<WrittenFile> files = [];
-        return await RunAsync(plan, task.JobRun, addTables, async (session, path) =>
+        return await RunAsync(plan, task.JobRun, addTables, async (input, path) =>
         {
-            files = await write(session, PartitionsFolder(path));
+            files = await write(input.Session, PartitionsFolder(path));
             return files.Sum(file => file.Rows);
         }, _ => shuffles.WriteAsync(task, files, ct), ct);
     }
 
     /// <summary>Writes rows of the result to a local file, after the job's function or model.</summary>
     public async Task<long> WriteResultAsync(
-        BatchPlan plan, TaskOutput output, DuckDbSession session, string sql, string path, CancellationToken ct)
+        BatchPlan plan, TaskOutput output, TaskInput input, string sql, string path, CancellationToken ct)
     {
+        var session = input.Session;
         if (plan.Apply is PlannedFunction function) return await Functions.WriteAsync(plan, function, session, sql, path, ct);
         if (plan.Apply is PlannedFiles files) return await files.WriteAsync(session, sql, plan.ResultColumns, path, ct);
         if (plan.Score is not { } score)
@@ -83,7 +80,7 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
 
         var rows = await session.WriteResultAsync(sql, plan.ResultColumns, path, "snappy", [], ct);
         var (outside, drift) = await scoring.ScoreAsync(score, plan.ResultColumns, path, plan.Compression, ct);
-        s_outsideRange.Value?.Value += outside;
+        input.RowsOutsideRange += outside;
         if (drift is not null)
             await DriftCheck.SaveAsync(store, output, drift, ct);
         return rows;
@@ -95,7 +92,7 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
         (report, file) => report with { RowsRead = report.RowsRead + file.Rows, BytesRead = report.BytesRead + file.Bytes });
 
     private Task<TaskReport> RunAsync(
-        BatchPlan plan, JobRun run, Func<TaskInput, Task> addTables, Func<DuckDbSession, string, Task<long>> write,
+        BatchPlan plan, JobRun run, Func<TaskInput, Task> addTables, Func<TaskInput, string, Task<long>> write,
         Func<string, Task<ObjectInfo>> save, CancellationToken ct) => sessions.RunAsync(plan, run, async input =>
     {
         var (session, folder) = input;
@@ -106,8 +103,7 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
         var local = folder.File("output.parquet");
         session.Confine(local, PartitionsFolder(local));
         watch.Restart();
-        var outside = s_outsideRange.Value = new StrongBox<long>();
-        var rows = await write(session, local);
+        var rows = await write(input, local);
         var queryMs = watch.ElapsedMilliseconds;
 
         watch.Restart();
@@ -123,7 +119,7 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
             FetchMs = fetchMs,
             QueryMs = queryMs,
             WriteMs = watch.ElapsedMilliseconds,
-            RowsOutsideRange = outside.Value,
+            RowsOutsideRange = input.RowsOutsideRange,
         };
     }, ct);
 }
