@@ -7,7 +7,7 @@ namespace Pipeline.Gateway;
 /// The body of a response, which is downloaded to a temporary file while it is read. A client may take hours over a cursor, and the app's
 /// server would not keep a response open for that long.
 /// </summary>
-internal sealed class SpooledResponse : Stream
+internal sealed class SpooledResponse : ForwardStream
 {
     private readonly FileStream _file = TemporaryFile.Create();
     private readonly SafeFileHandle _handle;
@@ -26,14 +26,6 @@ internal sealed class SpooledResponse : Stream
         _ = Task.Run(() => DownloadAsync(response, stop));
     }
 
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
     public override long Position { get => _position; set => throw new NotSupportedException(); }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -45,20 +37,7 @@ internal sealed class SpooledResponse : Stream
         return read;
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-    }
 
     protected override void Dispose(bool disposing)
     {
