@@ -29,10 +29,12 @@ internal sealed class Retries : DelegatingHandler
     private static bool IsAway(HttpStatusCode status) =>
         status is HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 
-    private static bool MayRepeat(HttpRequestMessage request) => request.Method == HttpMethod.Get || request.Method == HttpMethod.Head || (request.Method == HttpMethod.Put && IsKept(request));
+    private static bool MayRepeat(HttpRequestMessage request) =>
+        request.Method == HttpMethod.Get || request.Method == HttpMethod.Head || (request.Method == HttpMethod.Put && IsKept(request));
 
     // A stream can be read only once.
     private static bool IsKept(HttpRequestMessage request) => request.Content is null or ReadOnlyMemoryContent;
 
-    private static bool IsUnsent(HttpRequestException e) => e.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError;
+    private static bool IsUnsent(HttpRequestException e) => e.HttpRequestError
+        is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError;
 }

@@ -11,7 +11,9 @@ namespace Pipeline.Governance;
 /// <param name="Columns">The columns of the release's query.</param>
 /// <param name="Others">Whether suppressed groups are combined into one row, provided that row is large enough.</param>
 /// <param name="Rows">One row per group.</param>
-internal sealed record ReleaseAnswer(string Release, string Region, DateTimeOffset From, DateTimeOffset Until, IReadOnlyList<ReleasedColumn> Columns, bool Others, IReadOnlyList<ReleasedRow> Rows);
+internal sealed record ReleaseAnswer(
+    string Release, string Region, DateTimeOffset From, DateTimeOffset Until, IReadOnlyList<ReleasedColumn> Columns, bool Others,
+    IReadOnlyList<ReleasedRow> Rows);
 
 /// <summary>A column of released totals.</summary>
 /// <param name="Name">The column name.</param>

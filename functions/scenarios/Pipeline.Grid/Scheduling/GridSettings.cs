@@ -12,7 +12,9 @@ namespace Pipeline.Grid;
 /// <param name="MaxPending">Calls that may wait for the log; more are refused.</param>
 /// <param name="LiveUnits">Work units of a job that are kept in memory; the next are registered as these end.</param>
 /// <param name="UnitsPerFile">Work units whose results go into one file of a job's result.</param>
-internal sealed record GridSettings(int Shards = 1, int DailyResults = 1_000, int ResultsInProgress = 32, int MaxPending = 10_000, int LiveUnits = 20_000, int UnitsPerFile = 1_000)
+internal sealed record GridSettings(
+    int Shards = 1, int DailyResults = 1_000, int ResultsInProgress = 32, int MaxPending = 10_000, int LiveUnits = 20_000,
+    int UnitsPerFile = 1_000)
 {
     /// <summary>Whether browsers get work.</summary>
     internal bool AllowsBrowsers { get; init; }

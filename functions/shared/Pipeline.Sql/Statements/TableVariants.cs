@@ -77,8 +77,12 @@ internal static partial class TableVariants
     private static JsonObject TableOf(JsonObject call, List<JsonObject> tables, string sql)
     {
         var arguments = call.Objects("children").ToList();
-        var named = arguments is [var argument] && argument.Texts("column_names") is [var alias]
-            ? tables.FindAll(table => SqlNames.Same(AliasOf(table), alias)) : arguments.Count == 0 ? tables : [];
+        var named = arguments switch
+        {
+            [] => tables,
+            [var one] when one.Texts("column_names") is [var alias] => tables.FindAll(table => SqlNames.Same(AliasOf(table), alias)),
+            _ => [],
+        };
         return named is [var only] ? only : throw new SqlException(SqlErrorKind.Binding, tables.Count == 0
             ? $"{FileFunction}() needs a dataset in the FROM clause of its own SELECT. Move it into the subquery that reads the dataset."
             : $"Tell {FileFunction} which table you mean: {FileFunction}({AliasOf(tables[0])}).", SqlPosition.Of(call, sql));

@@ -5,4 +5,5 @@ namespace Pipeline.Grid.Wire;
 /// <param name="Resend">Tasks assigned to the host that it did not list.</param>
 /// <param name="ServerTime">The server's time, which deadlines refer to.</param>
 /// <param name="RetryAfterSeconds">When to send the next heartbeat; null if the client decides.</param>
-internal sealed record HeartbeatAnswer(IReadOnlyList<string> Abort, IReadOnlyList<SignedAssignment> Resend, DateTimeOffset ServerTime, double? RetryAfterSeconds = null);
+internal sealed record HeartbeatAnswer(
+    IReadOnlyList<string> Abort, IReadOnlyList<SignedAssignment> Resend, DateTimeOffset ServerTime, double? RetryAfterSeconds = null);

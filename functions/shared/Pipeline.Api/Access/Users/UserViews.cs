@@ -7,7 +7,9 @@ namespace Pipeline.Api;
 /// <param name="KeyCreatedAt">When the current key was created.</param>
 /// <param name="KeyExpires">When the current key expires; absent if it never does.</param>
 /// <param name="FormerKeyExpires">When the previous key expires; absent if no previous key is still valid.</param>
-internal sealed record UserView(string Name, string Role, DateTimeOffset CreatedAt, DateTimeOffset KeyCreatedAt, DateTimeOffset? KeyExpires, DateTimeOffset? FormerKeyExpires);
+internal sealed record UserView(
+    string Name, string Role, DateTimeOffset CreatedAt, DateTimeOffset KeyCreatedAt, DateTimeOffset? KeyExpires,
+    DateTimeOffset? FormerKeyExpires);
 
 /// <summary>All users with a personal key.</summary>
 /// <param name="Users">The users, sorted by name.</param>
