@@ -1,4 +1,3 @@
-using System.Net;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using Pipeline.Grid.Scheduling;
@@ -51,18 +50,8 @@ internal sealed class Registration(GridClient client, VolunteerFolder folder, Vo
         retry.UntilDoneAsync(token => client.PutHostAsync(new HostRequest(Facts()), token), cancellationToken);
 
     /// <summary>Gives the account the name that the volunteer has chosen.</summary>
-    public async Task RenameAsync(VolunteerIdentity identity, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await retry.UntilDoneAsync(
-                token => client.RenameAsync(identity.VolunteerToken, new VolunteerRequest(settings.Name), token), cancellationToken);
-        }
-        catch (ServerRefusedException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed)
-        {
-            // A server up to version 1.5 keeps the first name.
-        }
-    }
+    public Task RenameAsync(VolunteerIdentity identity, CancellationToken cancellationToken) => retry.UntilDoneAsync(
+        token => client.RenameAsync(identity.VolunteerToken, new VolunteerRequest(settings.Name), token), cancellationToken);
 
     /// <summary>What this machine is and offers.</summary>
     public HostFacts Facts() => new(

@@ -1,8 +1,8 @@
 namespace Pipeline.Gateway;
 
 /// <summary>
-/// A client's transaction: from BEGIN to its end, or the statements up to one Sync. The app stages a change or refuses it. With autocommit
-/// or an app before 1.7, some commit at once, and this counts them. As in PostgreSQL, no statement runs between an error and the end.
+/// A client's transaction: from BEGIN to its end, or the statements up to one Sync. The app stages a change or refuses it. With autocommit,
+/// some commit at once, and this counts them. As in PostgreSQL, no statement runs between an error and the end.
 /// </summary>
 internal sealed class Transaction(QueryApi api, SessionSettings settings)
 {

@@ -1,11 +1,8 @@
 namespace Pipeline.Storage;
 
-/// <summary>Lists the files of a dataset that count, as they were at one moment, whatever a compaction does meanwhile.</summary>
+/// <summary>Lists the data files of a table or of a plain folder.</summary>
 public sealed class DatasetListing
 {
-    // A compaction changes its marker four times, minutes apart.
-    private const int Attempts = 10;
-
     private readonly IObjectStore _store;
 
     /// <summary>Creates the listing of a store.</summary>
@@ -45,33 +42,28 @@ public sealed class DatasetListing
     /// <summary>The files of a folder without a log.</summary>
     internal async Task<IReadOnlyList<ObjectInfo>> ReadFolderAsync(string dataset, Action<string>? others, CancellationToken ct)
     {
-        for (var attempt = 1; attempt <= Attempts; attempt++)
+        var marker = await CompactionFiles.ReadAsync<CompactionMarker>(_store, CompactionFiles.Marker(dataset), ct);
+        var files = new List<ObjectInfo>();
+        var strangers = new List<string>();
+        var manifests = new List<ObjectInfo>();
+        await foreach (var file in _store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct))
         {
-            var marker = await CompactionFiles.ReadAsync<CompactionMarker>(_store, CompactionFiles.Marker(dataset), ct);
-            var files = new List<ObjectInfo>();
-            var strangers = new List<string>();
-            var manifests = new List<ObjectInfo>();
-            await foreach (var file in _store.ListSortedAsync(DatasetFolders.Container, $"{dataset}/", ct))
-            {
-                if (CommitManifests.Is(file.Path)) manifests.Add(file);
-                if (!DatasetFolders.IsDataFile(file.Path)) strangers.Add(file.Path);
-                else if (marker is not { Value: var now } || now.Counts(file.Path)) files.Add(file);
-            }
-
-            // A listing takes a while. If files were moved in that time, this one may hold some rows twice, or miss them.
-            var after = await _store.FindAsync(DatasetFolders.Container, CompactionFiles.Marker(dataset), ct);
-            if (after?.ETag != marker?.ETag) continue;
-            // What lies there may have real values until it has joined the dataset.
-            if (strangers.Exists(DatasetPseudonyms.IsSetting)) files.Clear();
-            foreach (var path in strangers.Where(path => !DatasetFolders.IsTableFile(path) && !path.Split('/')[1..].Any(DatasetFolders.IsHidden))) others?.Invoke(path);
-            if (manifests.Count > 0) files = files.FindAll((await CommitManifests.ReadAsync(_store, manifests, ct)).IsVisible);
-            if (!strangers.Contains(UnloadedList.PathOf(dataset))) return files;
-            var unloaded = await UnloadedList.ReadAsync(_store, dataset, ct);
-            return files.FindAll(file => unloaded.Find(file) is null);
+            if (CommitManifests.Is(file.Path)) manifests.Add(file);
+            if (!DatasetFolders.IsDataFile(file.Path)) strangers.Add(file.Path);
+            else if (marker is not { Value: var now } || now.Counts(file.Path)) files.Add(file);
         }
 
-        throw new StorageException(
-            $"Cannot list the files of dataset '{dataset}': a compaction interfered with all {Attempts} attempts. Try again.");
+        // What lies there may have real values until it has joined the dataset.
+        if (strangers.Exists(DatasetPseudonyms.IsSetting)) files.Clear();
+        foreach (var path in strangers.Where(path => !DatasetFolders.IsTableFile(path)))
+        {
+            if (!path.Split('/')[1..].Any(DatasetFolders.IsHidden)) others?.Invoke(path);
+        }
+
+        if (manifests.Count > 0) files = files.FindAll((await CommitManifests.ReadAsync(_store, manifests, ct)).IsVisible);
+        if (!strangers.Contains(UnloadedList.PathOf(dataset))) return files;
+        var unloaded = await UnloadedList.ReadAsync(_store, dataset, ct);
+        return files.FindAll(file => unloaded.Find(file) is null);
     }
 
     /// <summary>A file of a table as an object, at the version that the log means.</summary>
