@@ -90,7 +90,8 @@ public sealed partial class BlocksTests(ITestOutputHelper output)
         [
             "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/Rod.cs",
             "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/RodDefinition.cs",
-            "tests/Pipeline.Tests/Grid/Applications/PrimeCounts.cs", "tests/Pipeline.Tests/Training/Towers.cs", "tests/Pipeline.EndToEnd/Documentation/RowCounts.cs",
+            "tests/Pipeline.Tests/Grid/Spec/Applications/PrimeCounts.cs", "tests/Pipeline.Tests/Training/Towers.cs",
+            "tests/Pipeline.EndToEnd/Documentation/RowCounts.cs",
             "tests/Pipeline.EndToEnd/Client/SalesByRegion.cs", "tests/Pipeline.EndToEnd/Documentation/OwnCodeTests.cs",
             "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/Fares.cs",
             "functions/clients/Pipeline.Templates/pipeline-app/src/MyApp/LeftOpen.cs",

@@ -76,7 +76,8 @@ public sealed class BrowserSandboxTests(DashboardSite site) : IDisposable
     {
         await using var tab = await OpenAsync();
         var typed = s_unit with { Columns = [new("a", "integer"), new("b", "number")] };
-        var files = await File.ReadAllBytesAsync(Path.Combine(Repository.Root, "tests/Pipeline.Tests/Grid/Modules/files.wasm"));
+        var files = await File.ReadAllBytesAsync(
+            Path.Combine(Repository.Root, "tests/Pipeline.Tests/Grid/Spec/Applications/Modules/files.wasm"));
         (byte[] Module, ModuleUnit Unit, string Expected)[] cases =
         [
             (Printing(2, "progress 0.5\nno\tway\n", "(call $exit (i32.const 3))"), s_unit, "code 3. Last output: no way"),

@@ -14,7 +14,7 @@ internal static class Modules
     public static string Collatz => Path.Combine(Repository.Root, "samples/collatz/data/collatz/collatz.wasm");
 
     /// <summary>A C program that runs its arguments as commands on files.</summary>
-    public static string Files => Path.Combine(Repository.Root, "tests/Pipeline.Tests/Grid/Modules/files.wasm");
+    public static string Files => Path.Combine(Repository.Root, "tests/Pipeline.Tests/Grid/Spec/Applications/Modules/files.wasm");
 
     /// <summary>Ends at once with an empty output.</summary>
     public const string Nothing = """(func (export "_start"))""";

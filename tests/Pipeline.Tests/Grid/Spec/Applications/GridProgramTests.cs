@@ -63,7 +63,7 @@ public sealed class GridProgramTests : IDisposable
     [Fact]
     public void Documentation_ShowsThisVeryApplication()
     {
-        var source = File.ReadAllText(Path.Combine(Repository.Root, "tests", "Pipeline.Tests", "Grid", "Applications", "PrimeCounts.cs"));
+        var source = File.ReadAllText(Path.Combine(Repository.Root, "tests/Pipeline.Tests/Grid/Spec/Applications/PrimeCounts.cs"));
         Assert.Contains(source[source.IndexOf("public sealed record Interval", StringComparison.Ordinal)..],
             Repository.Read("functions/docs/guides/grid-programs.md"), StringComparison.Ordinal);
     }
