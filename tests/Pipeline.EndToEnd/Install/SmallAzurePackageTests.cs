@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Pipeline.EndToEnd.Fixtures;
 
 namespace Pipeline.EndToEnd.Install;
@@ -26,6 +27,10 @@ public sealed class SmallAzurePackageTests(Packages packages, ITestOutputHelper 
         using var response = await app.PostAsync(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples/digits/digits.json")));
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         Assert.Contains("azd env set PIPELINE_TRAINING true", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+
+        var report = JsonNode.Parse(await app.Http.GetStringAsync(new Uri("api/diagnostics/libraries", UriKind.Relative)))!;
+        var working = report["libraries"]!.AsArray().Where(library => (bool)library!["works"]!).Select(library => $"{library!["name"]}");
+        Assert.Equal(["DuckDB", "SkiaSharp", "LightGBM", "librdkafka", "posix_spawn"], working);
 
         Assert.Single(Directory.GetFiles(folder, "libgomp*.so.1"));
         await app.RunAsync("""
