@@ -17,6 +17,7 @@ from conftest import Server
 
 from pipeline_client import App, PipelineError, RequestError, connect
 from pipeline_client._changes import subscribe
+from pipeline_client._http import VERSION
 
 Recorder = tuple[str, list[Message]]
 
@@ -31,6 +32,9 @@ def recorder() -> Iterator[Recorder]:
             while "Transfer-Encoding" in self.headers and len(self.rfile.read(int(self.rfile.readline(), 16) + 2)) > 2:
                 pass
             self.send_response(200)
+            # The path before /api stands for the version of the app.
+            if (version := self.path.partition("/api/")[0].strip("/") or "99.0") != "none":
+                self.send_header("Pipeline-Version", version)
             self.end_headers()
 
     with HTTPServer(("127.0.0.1", 0), Handler) as listener:
@@ -53,6 +57,19 @@ def test_token_replaces_the_key_and_is_renewed_before_it_expires(recorder: Recor
     credential.get_token.assert_called_with("app/.default")
     with pytest.raises(RequestError, match="az login"):
         connect(url, client_id="app", credential=credential)
+
+
+@pytest.mark.parametrize("version", ["none", "1.6", "0.12"])
+def test_older_app_is_rejected_before_any_change(recorder: Recorder, version: str) -> None:
+    url, seen = recorder
+
+    with pytest.raises(PipelineError, match=r"older than this client .* Upgrade the app"):
+        connect(f"{url}/{version}", "key")
+    assert len(seen) == 1
+
+
+def test_client_has_the_version_of_the_app(server: Server) -> None:
+    assert server.api.send("GET", "me").version == ".".join(map(str, VERSION))
 
 
 def test_large_body_declares_no_length_and_arrives_whole(recorder: Recorder, app: App, table: str) -> None:

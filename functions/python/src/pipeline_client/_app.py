@@ -56,7 +56,7 @@ def connect(
         url, local_key = find_local_app(Path(root) if root else None)
         key = key or local_key
     connection = Connection(url, key, tokens)
-    connection.send_once("GET", "me")
+    connection.check()
     return App(Jobs(connection, progress), dtypes)
 
 

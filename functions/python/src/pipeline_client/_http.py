@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import re
 import time
 import urllib.parse
 import urllib.request
@@ -11,6 +12,7 @@ from typing import Any
 from ._entra import Tokens
 from ._errors import PipelineError, RequestError, warn
 
+VERSION = (1, 7)
 TIMEOUT_SECONDS = 300
 RETRY_SECONDS = 120
 MAX_BACKOFF_SECONDS = 5
@@ -24,6 +26,7 @@ class Response:
     status: int
     body: bytes
     location: str
+    version: str
 
     def json(self) -> Any:
         return json.loads(self.body)
@@ -46,6 +49,14 @@ class Connection:
         self._opener.add_handler(urllib.request.ProxyHandler({} if self.is_local else None))
         self._opener.add_handler(urllib.request.HTTPHandler())
         self._opener.add_handler(urllib.request.HTTPSHandler())
+
+    def check(self) -> None:
+        """Checks the credentials, and rejects an app that is older than this client: it would ignore options that it does not know."""
+        version = self.send_once("GET", "me").version
+        if tuple(map(int, re.findall("[0-9]+", version))) < VERSION:
+            own = ".".join(map(str, VERSION))
+            advice = "Upgrade the app, or use a client of its version."
+            raise PipelineError(f"The app at {self.url} is older than this client ({own}). {advice}")
 
     def get(self, path: str, **query: object) -> Any:
         return self.send("GET", path, **query).json()
@@ -80,7 +91,8 @@ class Connection:
             headers["Transfer-Encoding"] = "chunked"
         try:
             with self._opener.open(urllib.request.Request(url, body, headers, method=method), timeout=TIMEOUT_SECONDS) as received:
-                response = Response(received.status, received.read(), received.headers.get("Location", ""))
+                location, version = received.headers.get("Location", ""), received.headers.get("Pipeline-Version", "")
+                response = Response(received.status, received.read(), location, version)
                 warn(map(urllib.parse.unquote, received.headers.get_all("Pipeline-Warning", ())))
         except (OSError, http.client.HTTPException) as error:
             raise PipelineError(f"Cannot reach the app at {self.url}: {error}") from None
