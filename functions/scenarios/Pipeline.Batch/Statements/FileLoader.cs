@@ -80,7 +80,8 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         if (deliveries is not null && options.Duplicates != LoadPolicy.Allow)
         {
             var fresh = pending.Where(file => file.IsNew).IntersectBy(loaded, file => file.Object).Select(file => file.Object);
-            foreach (var (file, former) in FilePositions.FindUnrecordedMoves(log!, listing, [.. fresh]))
+            var moves = await FilePositions.FindUnrecordedMovesAsync(datasets.OfApp().Store, log!, listing, [.. fresh], ct);
+            foreach (var (file, former) in moves)
                 bad[file] = FormerPaths.Explain(target, former);
             if (IsForJob && !readsFirst) await deliveries.FindCopiesAsync(loaded, bad, ct);
         }

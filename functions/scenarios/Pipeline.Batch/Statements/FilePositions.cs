@@ -23,7 +23,13 @@ internal static class FilePositions
             .Select(id => new ReadPosition(id, ReadPosition.None, To: 0));
 
     /// <summary>The new files that seem to be moved ones without a record, each with a description of that one.</summary>
-    public static List<(ObjectInfo File, string Former)> FindUnrecordedMoves(DeltaSnapshot log, FileListing listing, List<ObjectInfo> files)
+    /// <param name="store">The app's own store, as a former file may lie beside those that the job has named.</param>
+    /// <param name="log">The table.</param>
+    /// <param name="listing">The files that the job has named.</param>
+    /// <param name="files">The new ones among them.</param>
+    /// <param name="ct">Cancels the requests.</param>
+    public static async Task<List<(ObjectInfo File, string Former)>> FindUnrecordedMovesAsync(
+        IObjectStore store, DeltaSnapshot log, FileListing listing, List<ObjectInfo> files, CancellationToken ct)
     {
         if (files.Count == 0) return [];
         var positions = log.Transactions.Values
@@ -34,7 +40,7 @@ internal static class FilePositions
             .SelectMany(mark => (string[])[mark, mark[..^MovedSuffix.Length]]).ToList();
         foreach (var id in listing.Files.Select(IdOf).Concat(recorded).Concat(moved)) positions.Remove(id);
 
-        var versions = positions.Values.ToHashSet();
+        var unrecorded = new UnrecordedFiles(store, positions);
         var moves = new List<(ObjectInfo, string)>();
         foreach (var file in positions.Count > 0 ? files : [])
         {
@@ -42,7 +48,7 @@ internal static class FilePositions
             var former = FormerPaths.Of(path).Where(one => one.StartsWith(listing.Folder.Below("").Table, StringComparison.Ordinal))
                 .FirstOrDefault(one => positions.ContainsKey(IdOf(connection, one)));
             if (former is not null) moves.Add((file, $"'{former}'"));
-            else if (versions.Contains(VersionOf(file))) moves.Add((file, "a file with the same size and ETag"));
+            else if (await unrecorded.MayIncludeAsync(file, ct)) moves.Add((file, "a file with the same size and ETag"));
         }
 
         return moves;
@@ -62,4 +68,30 @@ internal static class FilePositions
 
     private static string IdOf(string connection, string path) =>
         ReadPosition.FilePrefix + Fingerprint.Of(connection.ToLowerInvariant(), path);
+
+    /// <summary>The loaded files of which only the position is known, with their versions by their ids.</summary>
+    private sealed class UnrecordedFiles(IObjectStore store, Dictionary<string, long> versions)
+    {
+        private readonly ILookup<long, string> _idsByVersion = versions.ToLookup(one => one.Value, one => one.Key);
+        private readonly Dictionary<ObjectInfo, string> _hashes = [];
+        private Dictionary<string, ObjectInfo>? _present;
+
+        // In a directory, all files of one size that were written at one time have the same ETag. So content decides where it can.
+        public async Task<bool> MayIncludeAsync(ObjectInfo file, CancellationToken ct)
+        {
+            foreach (var id in _idsByVersion[VersionOf(file)])
+            {
+                _present ??= await store.ListAsync(file.Container, $"{file.Path.Split('/')[0]}/", ct)
+                    .Where(other => versions.ContainsKey(IdOf(other))).ToDictionaryAsync(IdOf, cancellationToken: ct);
+                if (!_present.TryGetValue(id, out var twin) || VersionOf(twin) != VersionOf(file)) return true;
+                if (await HashAsync(twin, ct) == await HashAsync(file, ct)) return true;
+            }
+
+            return false;
+        }
+
+        private async Task<string> HashAsync(ObjectInfo file, CancellationToken ct) =>
+            _hashes.GetValueOrDefault(file) ?? (_hashes[file] = await BlockHash.OfRangeAsync(
+                (offset, block) => store.ReadRangeAsync(file.Container, file.Path, offset, block, file.ETag, ct), 0, file.Length));
+    }
 }

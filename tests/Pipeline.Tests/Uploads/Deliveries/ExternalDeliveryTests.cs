@@ -146,6 +146,24 @@ public sealed class ExternalDeliveryTests(SharedCluster shared) : IClassFixture<
         Assert.Contains($"{name}:{state}", await new DeliveryFolder(shared.Cluster, table).StatesAsync(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("twin_named", "b.csv", "2,2", true, "2:2")]
+    [InlineData("twin_matched", "b*.csv", "2,2", true, "2:2")]
+    [InlineData("twin_copied", "b.csv", "1,1", true, "")]
+    [InlineData("twin_moved", "b.csv", "1,1", false, "")]
+    public async Task File_WithTheSizeAndTimeOfOneFromBeforeATruncate_IsLoadedIfThatHasOtherContent(
+        string table, string source, string row, bool firstStays, string expected)
+    {
+        Write(table, "a.csv", "shop,n\n1,1\n");
+        Write(table, "b.csv", $"shop,n\n{row}\n");
+        File.SetLastWriteTimeUtc(PathOf(table, "b.csv"), File.GetLastWriteTimeUtc(PathOf(table, "a.csv")));
+        await _session.RunAsync($"create table {table} (shop int, n int)", $"copy into {table} from 'lake:{table}/a.csv'");
+        await _session.RunAsync($"truncate {table}");
+        if (!firstStays) File.Delete(PathOf(table, "a.csv"));
+
+        Assert.Equal(expected, await _session.RunAsync($"copy into {table} from 'lake:{table}/{source}'", $"from {table}"));
+    }
+
     private void Write(string folder, string file, string content) => File.WriteAllText(PathOf(folder, file), content);
 
     private string PathOf(string folder, string file)
